@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.shared.Placeholders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcMeetingPlace implements MeetingStore {
 
-    /** Escaping can double this size. The result is still well below 4 MiB, the packet limit of MySQL 5.7. */
+    /** Part of the format. Even if escaping doubles a chunk, it stays below 4 MiB, the packet limit of MySQL 5.7. */
     private static final int CHUNK_BYTES = 500_000;
     /** Keeps each deletion far below the query timeout. */
     private static final int CHUNKS_PER_DELETION = 64;
@@ -152,15 +153,30 @@ public final class JdbcMeetingPlace implements MeetingStore {
     @Override
     public List<String> streams() throws IOException {
         return statements.run(
-                "SELECT DISTINCT name FROM elastickv_streams WHERE cluster_name = ?", List.of(cluster), statement -> {
-                    List<String> names = new ArrayList<>();
-                    try (ResultSet rows = statement.executeQuery()) {
-                        while (rows.next()) {
-                            names.add(rows.getString(1));
-                        }
-                    }
-                    return names;
-                });
+                "SELECT DISTINCT name FROM elastickv_streams WHERE cluster_name = ?",
+                List.of(cluster),
+                JdbcMeetingPlace::names);
+    }
+
+    @Override
+    public List<String> wholeStreams() throws IOException {
+        return statements.run(
+                "SELECT name FROM elastickv_streams WHERE cluster_name = ? GROUP BY name"
+                        + " HAVING MIN(chunk) = 0 AND MAX(chunk) + 1 = COUNT(*)"
+                        + " AND MIN(stream_length) = MAX(stream_length)"
+                        + " AND SUM(OCTET_LENGTH(content)) = MAX(stream_length)",
+                List.of(cluster),
+                JdbcMeetingPlace::names);
+    }
+
+    private static List<String> names(PreparedStatement query) throws SQLException {
+        List<String> names = new ArrayList<>();
+        try (ResultSet rows = query.executeQuery()) {
+            while (rows.next()) {
+                names.add(rows.getString(1));
+            }
+        }
+        return names;
     }
 
     @Override
@@ -203,8 +219,16 @@ public final class JdbcMeetingPlace implements MeetingStore {
                                 : Optional.empty();
                     }
                 });
-        return chunk.orElseThrow(() -> new IOException("The stream " + name + " is missing or incomplete in the " + this
-                + ": it has no chunk " + index + "."));
+        Chunk found = chunk.orElseThrow(() -> incomplete(name, "it has no chunk " + index));
+        if (found.content().length != Math.min(CHUNK_BYTES, found.streamLength() - (long) index * CHUNK_BYTES)) {
+            throw incomplete(name, "chunk " + index + " has a wrong length");
+        }
+        return found;
+    }
+
+    private NoSuchFileException incomplete(String name, String reason) {
+        return new NoSuchFileException(
+                null, null, "The stream " + name + " is missing or incomplete in the " + this + ": " + reason + ".");
     }
 
     @Override
@@ -244,7 +268,11 @@ public final class JdbcMeetingPlace implements MeetingStore {
                 return -1;
             }
             while (position == current.content().length) {
-                current = chunk(name, current.index() + 1);
+                Chunk next = chunk(name, current.index() + 1);
+                if (next.streamLength() != current.streamLength()) {
+                    throw incomplete(name, "its chunks state different lengths");
+                }
+                current = next;
                 position = 0;
             }
             int count = Math.min(length, current.content().length - position);
