@@ -12,7 +12,7 @@ final class MeetingStores {
     private MeetingStores() {}
 
     static MeetingStore of(MeetingPlace place) {
-        return place instanceof BuiltIn builtIn ? builtIn.store : new Custom(place);
+        return place instanceof MeetingStore.Holder builtIn ? builtIn.store() : new Custom(place);
     }
 
     record BuiltIn(MeetingStore store) implements MeetingPlace, MeetingStore.Holder {

@@ -1,7 +1,7 @@
 package io.elastickv.s3;
 
 import io.elastickv.embedded.MeetingPlace;
-import io.elastickv.embedded.internal.shared.MeetingPlaceInput;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.internal.shared.Placeholders;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,9 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * A meeting place in a bucket of Amazon S3, or of a compatible object store that supports conditional writes. Before it
@@ -23,7 +21,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * the client's retries. This class is thread-safe. Close the meeting place after the node, because a node writes to its
  * meeting place while it stops.
  */
-public final class S3MeetingPlace implements MeetingPlace, AutoCloseable {
+public final class S3MeetingPlace implements MeetingPlace, AutoCloseable, MeetingStore.Holder {
 
     /** Also admits the names of old buckets, and the ARNs of access points. */
     private static final Pattern BUCKET = Pattern.compile("[\\w.-]{3,255}|arn:[\\w.:/-]+");
@@ -32,16 +30,12 @@ public final class S3MeetingPlace implements MeetingPlace, AutoCloseable {
 
     private final S3Client client;
     private final boolean ownsClient;
-    private final String location;
-    private final S3Records records;
-    private final S3Streams streams;
+    private final S3Store store;
 
     private S3MeetingPlace(S3Client client, boolean ownsClient, String bucket, String folder) {
         this.client = client;
         this.ownsClient = ownsClient;
-        this.location = "s3://" + bucket + "/" + folder;
-        this.records = new S3Records(client, bucket, folder);
-        this.streams = new S3Streams(client, bucket, folder + "streams/");
+        this.store = new S3Store(client, bucket, folder);
     }
 
     /**
@@ -102,68 +96,43 @@ public final class S3MeetingPlace implements MeetingPlace, AutoCloseable {
 
     @Override
     public Optional<Entry> read(String name) throws IOException {
-        MeetingPlaceInput.checkName(name);
-        return call(() -> records.read(name));
+        return store.read(name).map(found -> new Entry(found.text(), found.version()));
     }
 
     @Override
     public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
-        MeetingPlaceInput.checkName(name);
-        MeetingPlaceInput.checkText(text);
-        return call(() -> records.compareAndSet(name, expected, text));
+        return store.compareAndSet(
+                name, expected == null ? null : new MeetingStore.Entry(expected.text(), expected.version()), text);
     }
 
     @Override
     public void writeStream(String name, InputStream data, long length) throws IOException {
-        MeetingPlaceInput.checkName(name);
-        MeetingPlaceInput.checkLength(length);
-        call(() -> {
-            streams.write(name, data, length);
-            return true;
-        });
+        store.writeStream(name, data, length);
     }
 
     @Override
     public InputStream readStream(String name) throws IOException {
-        MeetingPlaceInput.checkName(name);
-        return call(() -> streams.read(name));
+        return store.readStream(name);
     }
 
     @Override
     public List<String> streams() throws IOException {
-        return call(streams::names);
+        return store.streams();
     }
 
     @Override
     public void deleteStream(String name) throws IOException {
-        MeetingPlaceInput.checkName(name);
-        call(() -> {
-            streams.delete(name);
-            return true;
-        });
+        store.deleteStream(name);
     }
 
-    private interface Requests<T> {
-        T send() throws IOException;
-    }
-
-    private <T> T call(Requests<T> requests) throws IOException {
-        try {
-            return requests.send();
-        } catch (RuntimeException e) {
-            // The SDK also throws other types than SdkException, for example after the client was closed.
-            String reason = e instanceof SdkException ? e.getMessage() : e.toString();
-            if (e instanceof S3Exception refusal && isChecksumError(refusal)) {
-                reason += ". Some servers reject the SDK's optional checksums. If this error persists, build the client"
-                        + " with requestChecksumCalculation(WHEN_REQUIRED).";
-            }
-            throw new IOException("A request to the meeting place " + location + " failed: " + reason, e);
-        }
-    }
-
-    private static boolean isChecksumError(S3Exception e) {
-        String code = e.awsErrorDetails() == null ? null : e.awsErrorDetails().errorCode();
-        return "InvalidDigest".equals(code) || "BadDigest".equals(code);
+    /**
+     * Returns the node's view of this meeting place. This method is not part of the public API.
+     *
+     * @hidden
+     */
+    @Override
+    public MeetingStore store() {
+        return store;
     }
 
     /** Closes the client if {@link #of(URI)} created the client. */
@@ -177,6 +146,6 @@ public final class S3MeetingPlace implements MeetingPlace, AutoCloseable {
     /** Returns the location, in the form {@code s3://bucket/prefix/}. */
     @Override
     public String toString() {
-        return location;
+        return store.toString();
     }
 }

@@ -1,7 +1,7 @@
 package io.elastickv.s3;
 
-import io.elastickv.embedded.MeetingPlace.Entry;
 import io.elastickv.embedded.internal.shared.MeetingPlaceInput;
+import io.elastickv.embedded.internal.shared.MeetingStore.Entry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -12,6 +12,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Keeps each record in an object, whose ETag is the record's version. */
@@ -46,7 +47,8 @@ final class S3Records {
         return get(key(name));
     }
 
-    boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
+    /** Returns the response, or an empty optional if the record was not as expected. */
+    Optional<PutObjectResponse> compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
         if (!verified) {
             verifyConditions();
             verified = true;
@@ -64,16 +66,17 @@ final class S3Records {
      */
     private void verifyConditions() throws IOException {
         String probe = folder + "conditional-write-check";
-        boolean created = put(probe, null, PROBE_TEXT);
-        if (created && put(probe, null, PROBE_TEXT)) {
+        boolean created = put(probe, null, PROBE_TEXT).isPresent();
+        if (created && put(probe, null, PROBE_TEXT).isPresent()) {
             throw unsupported("ignores If-None-Match", null);
         }
-        if (put(probe, WRONG_ETAG, PROBE_TEXT)) {
+        if (put(probe, WRONG_ETAG, PROBE_TEXT).isPresent()) {
             throw unsupported("ignores If-Match", null);
         }
         // The check of another instance can cause a conflict, or change the ETag of an encrypted object.
         for (int attempt = 0; attempt < PROBE_ATTEMPTS; attempt++) {
-            if (put(probe, get(probe).map(Entry::version).orElse(null), PROBE_TEXT)) {
+            if (put(probe, get(probe).map(Entry::version).orElse(null), PROBE_TEXT)
+                    .isPresent()) {
                 return;
             }
         }
@@ -94,7 +97,8 @@ final class S3Records {
                     request -> request.bucket(bucket).key(key).overrideConfiguration(TIMEOUTS), (response, body) -> {
                         if (response.contentLength() > MeetingPlaceInput.MAX_TEXT_LENGTH) {
                             body.abort();
-                            throw new IllegalStateException("The object " + key + " is too large to be a record.");
+                            // No node has written this object, so it counts as a damaged record.
+                            return new Entry("", response.eTag());
                         }
                         byte[] text = new ObjectStream(body, response.contentLength()).readAllBytes();
                         return new Entry(new String(text, StandardCharsets.US_ASCII), response.eTag());
@@ -105,7 +109,7 @@ final class S3Records {
     }
 
     /** Writes an object if it has the given ETag or, for null, if the object does not exist. */
-    private boolean put(String key, @Nullable String eTag, String text) throws IOException {
+    private Optional<PutObjectResponse> put(String key, @Nullable String eTag, String text) throws IOException {
         PutObjectRequest.Builder request =
                 PutObjectRequest.builder().bucket(bucket).key(key).overrideConfiguration(TIMEOUTS);
         if (eTag == null) {
@@ -114,14 +118,13 @@ final class S3Records {
             request.ifMatch(eTag);
         }
         try {
-            client.putObject(request.build(), RequestBody.fromString(text));
-            return true;
+            return Optional.of(client.putObject(request.build(), RequestBody.fromString(text)));
         } catch (S3Exception e) {
             // Amazon S3 answers If-Match with 404 if the object is missing. A missing bucket has another error code.
             if (e.statusCode() == PRECONDITION_FAILED
                     || e.statusCode() == CONFLICT
                     || e instanceof NoSuchKeyException) {
-                return false;
+                return Optional.empty();
             }
             if (e.statusCode() == NOT_IMPLEMENTED) {
                 throw unsupported("does not implement the request", e);

@@ -5,6 +5,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -12,24 +13,31 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.HttpStatusCode;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.NoSuchUploadException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /** Keeps each stream in an object. An upload holds one part in memory, so that the client can repeat the request. */
 final class S3Streams {
+    private static final Logger LOG = LoggerFactory.getLogger(S3Streams.class);
 
     private static final AwsRequestOverrideConfiguration TIMEOUT = AwsRequestOverrideConfiguration.builder()
             .apiCallTimeout(Duration.ofMinutes(2))
@@ -41,12 +49,17 @@ final class S3Streams {
     private static final int MAX_PART_BYTES = 64 << 20;
     private static final int MAX_PARTS = 10_000;
 
+    /** The limit for sending bytes that are already in memory with one request. */
+    private static final int MAX_IN_MEMORY_BYTES = 48 << 20;
+
     private final S3Client client;
     private final String bucket;
     private final String folder;
 
     /** The streams that are known to have no unfinished upload, so that one request deletes them. */
     private final Set<String> complete = ConcurrentHashMap.newKeySet();
+
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     S3Streams(S3Client client, String bucket, String folder) {
         this.client = client;
@@ -55,6 +68,21 @@ final class S3Streams {
     }
 
     void write(String name, InputStream data, long length) throws IOException {
+        if (data instanceof ByteArrayInputStream bytes
+                && bytes.available() == length
+                && length <= MAX_IN_MEMORY_BYTES) {
+            bytes.mark(0);
+            put(
+                    name,
+                    RequestBody.fromContentProvider(
+                            () -> {
+                                bytes.reset();
+                                return bytes;
+                            },
+                            length,
+                            "application/octet-stream"));
+            return;
+        }
         String key = folder + name;
         long partBytes = Math.max(MIN_PART_BYTES, length / MAX_PARTS + 1);
         if (partBytes > MAX_PART_BYTES) {
@@ -63,10 +91,7 @@ final class S3Streams {
         }
         byte[] buffer = new byte[(int) Math.min(length, partBytes)];
         if (length <= partBytes) {
-            client.putObject(
-                    request -> request.bucket(bucket).key(key).overrideConfiguration(TIMEOUT),
-                    nextPart(data, buffer, length));
-            complete.add(name);
+            put(name, nextPart(data, buffer, length));
             return;
         }
         // By default, the client adds a checksum to each part. Amazon S3 then completes the upload only if the upload
@@ -104,6 +129,11 @@ final class S3Streams {
                 .overrideConfiguration(TIMEOUT));
     }
 
+    private void put(String name, RequestBody body) {
+        client.putObject(request -> request.bucket(bucket).key(folder + name).overrideConfiguration(TIMEOUT), body);
+        complete.add(name);
+    }
+
     private boolean addsChecksums() {
         try {
             return client.serviceClientConfiguration().requestChecksumCalculation()
@@ -129,23 +159,32 @@ final class S3Streams {
                 () -> new ByteArrayInputStream(buffer, 0, count), count, "application/octet-stream");
     }
 
-    InputStream read(String name) {
-        ResponseInputStream<GetObjectResponse> body = client.getObject(
-                request -> request.bucket(bucket).key(folder + name).overrideConfiguration(TIMEOUT));
-        return new ObjectStream(body, body.response().contentLength());
+    InputStream read(String name) throws NoSuchFileException {
+        try {
+            ResponseInputStream<GetObjectResponse> body = client.getObject(
+                    request -> request.bucket(bucket).key(folder + name).overrideConfiguration(TIMEOUT));
+            return new ObjectStream(body, body.response().contentLength());
+        } catch (NoSuchKeyException e) {
+            NoSuchFileException missing = new NoSuchFileException(
+                    "s3://" + bucket + "/" + folder + name, null, "the stream is missing or incomplete");
+            missing.initCause(e);
+            throw missing;
+        }
     }
 
-    List<String> names() {
-        // The uploads are listed first, so that an upload that completes meanwhile is not missed.
-        List<MultipartUpload> uploads = uploads(folder);
-        Stream<String> objects = client
+    Set<String> finishedNames() {
+        return namesOf(client
                 .listObjectsV2Paginator(
                         request -> request.bucket(bucket).prefix(folder).overrideConfiguration(TIMEOUT))
                 .contents()
                 .stream()
-                .map(S3Object::key);
-        Set<String> unfinished = namesOf(uploads.stream().map(MultipartUpload::key));
-        Set<String> finished = namesOf(objects);
+                .map(S3Object::key));
+    }
+
+    List<String> names() {
+        // The uploads are listed first, so that an upload that completes meanwhile is not missed.
+        Set<String> unfinished = namesOf(uploads(folder).stream().map(MultipartUpload::key));
+        Set<String> finished = finishedNames();
         finished.removeAll(unfinished);
         complete.retainAll(finished);
         complete.addAll(finished);
@@ -179,15 +218,36 @@ final class S3Streams {
                     .overrideConfiguration(TIMEOUT));
         } catch (NoSuchUploadException expected) {
             // The upload was completed or aborted meanwhile.
+        } catch (S3Exception e) {
+            tolerateDenial(e);
         }
     }
 
     private List<MultipartUpload> uploads(String prefix) {
-        return client
-                .listMultipartUploadsPaginator(
-                        request -> request.bucket(bucket).prefix(prefix).overrideConfiguration(TIMEOUT))
-                .uploads()
-                .stream()
-                .toList();
+        try {
+            return client
+                    .listMultipartUploadsPaginator(
+                            request -> request.bucket(bucket).prefix(prefix).overrideConfiguration(TIMEOUT))
+                    .uploads()
+                    .stream()
+                    .toList();
+        } catch (S3Exception e) {
+            tolerateDenial(e);
+            return List.of();
+        }
+    }
+
+    /** Rethrows any failure other than a denial. Unfinished uploads only cost space, so a node can leave them. */
+    private void tolerateDenial(S3Exception e) {
+        if (e.statusCode() != HttpStatusCode.FORBIDDEN) {
+            throw e;
+        }
+        if (!hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "Interrupted uploads cannot be removed from the bucket {}. Grant s3:ListBucketMultipartUploads and"
+                            + " s3:AbortMultipartUpload, or add a lifecycle rule that aborts incomplete uploads: {}",
+                    bucket,
+                    e.getMessage());
+        }
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -56,7 +57,8 @@ final class MultipartChecksumsIT {
     private void uploadTwoParts(S3Client client) throws IOException {
         byte[] data = new byte[(5 << 20) + 1];
         try (client) {
-            S3MeetingPlace.of(client, "bucket", "").writeStream("backup", new ByteArrayInputStream(data), data.length);
+            S3MeetingPlace.of(client, "bucket", "")
+                    .writeStream("backup", new BufferedInputStream(new ByteArrayInputStream(data)), data.length);
         }
         assertThat(requests).hasSize(4);
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.elastickv.embedded.MeetingPlace.Entry;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.meeting.ChildJvm;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +37,7 @@ final class S3MeetingPlaceIT {
     private static final String ETAG = "\"current\"";
 
     private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final List<Integer> bodyLengths = new CopyOnWriteArrayList<>();
     private HttpServer server;
     private S3Client client;
     private S3MeetingPlace place;
@@ -64,7 +67,7 @@ final class S3MeetingPlaceIT {
 
     /** Answers as if every object existed. */
     private void answer(HttpExchange exchange) throws IOException {
-        exchange.getRequestBody().readAllBytes();
+        bodyLengths.add(exchange.getRequestBody().readAllBytes().length);
         String path = exchange.getRequestURI().getPath();
         requests.add(exchange.getRequestMethod() + " " + path);
         if (fault.equals("silent")) {
@@ -74,6 +77,9 @@ final class S3MeetingPlaceIT {
         String body = status != 200
                 ? "<Error><Code>" + recordError + "</Code><Message>refused</Message></Error>"
                 : exchange.getRequestMethod().equals("GET") ? "text" : "";
+        if (status == 200 && exchange.getRequestURI().toString().contains("list-type")) {
+            body = "<ListBucketResult><Contents><Key>shop/streams/old</Key></Contents></ListBucketResult>";
+        }
         int length = body.length() + (fault.equals("truncates") ? 10 : 0);
         exchange.getResponseHeaders().add("ETag", ETAG);
         exchange.sendResponseHeaders(status, length == 0 ? -1 : length);
@@ -87,6 +93,13 @@ final class S3MeetingPlaceIT {
 
     private int conditionStatus(HttpExchange exchange) {
         String ifMatch = exchange.getRequestHeaders().getFirst("If-Match");
+        if (fault.equals("denies") || exchange.getRequestURI().toString().contains("uploads")) {
+            return 403;
+        }
+        if (fault.equals("fails once")) {
+            fault = "";
+            return 500;
+        }
         if (fault.equals("does not implement")) {
             return 501;
         }
@@ -119,6 +132,44 @@ final class S3MeetingPlaceIT {
         place.deleteStream("segment");
 
         assertThat(requests).containsExactly("PUT /bucket/shop/streams/segment", "DELETE /bucket/shop/streams/segment");
+    }
+
+    @Test
+    void aStreamInMemoryIsOneRequestThatCanBeRepeated() throws IOException {
+        fault = "fails once";
+
+        place.writeStream("segment", new ByteArrayInputStream(new byte[6 << 20]), 6 << 20);
+
+        assertThat(requests).hasSize(2).containsOnly("PUT /bucket/shop/streams/segment");
+        assertThat(bodyLengths).allMatch(length -> length >= 6 << 20);
+    }
+
+    @Test
+    void aReplacementIsOneRequest() throws IOException {
+        MeetingStore.Entry first = place.store().replace("log", null, "first").orElseThrow();
+        requests.clear();
+
+        assertThat(place.store().replace("log", first, "second")).contains(new MeetingStore.Entry("second", ETAG));
+        assertThat(requests).containsExactly("PUT /bucket/shop/records/log");
+    }
+
+    @Test
+    void streamsAreListedAndDeletedWithoutThePermissionToListUploads() throws IOException {
+        place.deleteStream("other");
+
+        assertThat(requests).contains("DELETE /bucket/shop/streams/other");
+        assertThat(place.streams()).containsExactly("old");
+    }
+
+    @Test
+    void aDeniedStreamIsNotMissing() {
+        fault = "denies";
+
+        assertThatIOException()
+                .isThrownBy(() -> place.readStream("old"))
+                .isNotInstanceOf(NoSuchFileException.class)
+                .withMessageContaining("s3:GetObject");
+        assertThatIOException().isThrownBy(place::streams).withMessageContaining("s3:ListBucket");
     }
 
     @Test

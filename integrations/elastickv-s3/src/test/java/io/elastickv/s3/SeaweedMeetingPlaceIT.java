@@ -109,4 +109,22 @@ final class SeaweedMeetingPlaceIT extends MeetingPlaceContract {
                 .isThrownBy(() -> S3MeetingPlace.of(client, "missing", prefix).read("cluster"))
                 .withMessageContaining("s3://missing/");
     }
+
+    @Test
+    void aReplacementReturnsTheEntryThatTheNextOneExpects() throws Exception {
+        checkReplacements(open());
+    }
+
+    @Test
+    void aDamagedRecordCanBeReplaced() throws Exception {
+        MeetingPlace place = open();
+        for (int length : List.of(0, 100, 1_000_001)) {
+            client.putObject(
+                    request -> request.bucket(BUCKET).key(prefix + "/records/log"),
+                    RequestBody.fromBytes(bytes(length)));
+
+            assertThat(place.compareAndSet("log", place.read("log").orElseThrow(), "text " + length))
+                    .isTrue();
+        }
+    }
 }
