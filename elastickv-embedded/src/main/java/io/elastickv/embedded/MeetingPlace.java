@@ -114,7 +114,9 @@ public interface MeetingPlace {
      *
      * @param name the name of the stream
      * @return the bytes, which the caller must close
-     * @throws IOException if the stream does not exist or the meeting place is unavailable
+     * @throws IOException if the stream does not exist or the meeting place is unavailable. Throw
+     *     {@link java.nio.file.NoSuchFileException}, here or from the result, only if the stream or a part of it is
+     *     certainly missing. The node then treats the stream as damaged instead of trying again.
      */
     InputStream readStream(String name) throws IOException;
 

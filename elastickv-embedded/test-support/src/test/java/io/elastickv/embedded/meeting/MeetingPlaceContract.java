@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -160,7 +161,7 @@ public abstract class MeetingPlaceContract {
         place.deleteStream("s500001");
 
         assertThat(place.streams()).containsExactlyInAnyOrder("s0", "s500000", "s5242880", "s5242881");
-        assertThatIOException().isThrownBy(() -> place.readStream("s1"));
+        assertThatIOException().isThrownBy(() -> place.readStream("s1")).isInstanceOf(NoSuchFileException.class);
         assertThat(place.read("s1")).isPresent();
     }
 
@@ -186,7 +187,8 @@ public abstract class MeetingPlaceContract {
 
         place.deleteStream("back");
         assertThat(open().streams()).containsExactly("backup");
-        assertThatIOException().isThrownBy(() -> read(place, "backup"));
+        assertThatIOException().isThrownBy(() -> read(place, "backup")).isInstanceOf(NoSuchFileException.class);
+        assertThat(((MeetingStore.Holder) place).store().wholeStreams()).isEmpty();
         open().deleteStream("backup");
         assertThat(place.streams()).isEmpty();
     }
@@ -262,7 +264,9 @@ public abstract class MeetingPlaceContract {
             assertThatIOException().isThrownBy(() -> place.read("cluster"));
             assertThatIOException().isThrownBy(() -> place.compareAndSet("cluster", before, "during"));
             assertThatIOException().isThrownBy(() -> write(place, "other", bytes(1)));
-            assertThatIOException().isThrownBy(() -> place.readStream("backup"));
+            assertThatIOException()
+                    .isThrownBy(() -> place.readStream("backup"))
+                    .isNotInstanceOf(NoSuchFileException.class);
             assertThatIOException().isThrownBy(place::streams);
             assertThatIOException().isThrownBy(() -> place.deleteStream("backup"));
         } finally {

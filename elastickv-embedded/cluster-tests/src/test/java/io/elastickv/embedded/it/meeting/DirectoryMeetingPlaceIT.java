@@ -1,7 +1,6 @@
 package io.elastickv.embedded.it.meeting;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -21,6 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class DirectoryMeetingPlaceIT extends MeetingPlaceContract {
 
@@ -120,18 +121,41 @@ final class DirectoryMeetingPlaceIT extends MeetingPlaceContract {
         assertThat(directory.resolve("records").toFile().list()).containsExactly("cluster");
     }
 
-    @Test
-    void aDamagedRecordIsNotMistakenForAMissingRecord() throws Exception {
+    @ParameterizedTest
+    @CsvSource({
+        "current,delete,true",
+        "current,flip,true",
+        "text,delete,false",
+        "text,truncate,false",
+        "text,flip,false",
+        "current|text,delete,false"
+    })
+    void exactlyOneWriterReplacesADamagedRecord(String suffix, String damage, boolean keepsText) throws Exception {
         MeetingPlace place = open();
         increment(place);
-        for (Path file : files()) {
-            if (file.toString().endsWith(".current")) {
-                Files.delete(file);
+        for (int round = 0; round < 10; round++) {
+            Entry intact = place.read("counter").orElseThrow();
+            for (Path file : files()) {
+                if (file.toString().matches(".*\\.(" + suffix + ")")) {
+                    switch (damage) {
+                        case "delete" -> Files.delete(file);
+                        case "truncate" -> Files.write(file, new byte[0]);
+                        default -> Files.write(file, new byte[] {(byte) 0xb1, 0});
+                    }
+                }
             }
-        }
+            Entry damaged = place.read("counter").orElseThrow();
+            assertThat(damaged.text().equals(intact.text())).isEqualTo(keepsText);
 
-        assertThatIOException().isThrownBy(() -> place.read("counter")).withMessageContaining("no readable current");
-        assertThat(place.compareAndSet("counter", null, "new")).isFalse();
+            String prefix = round + " by ";
+            List<Boolean> results = atOnce(i -> open().compareAndSet("counter", damaged, prefix + i));
+
+            assertThat(results).containsOnlyOnce(true);
+            assertThat(place.compareAndSet("counter", damaged, "late")).isFalse();
+            assertThat(place.compareAndSet("counter", intact, "later")).isFalse();
+            assertThat(place.read("counter").map(Entry::text)).contains(prefix + results.indexOf(true));
+            assertThat(files()).hasSize(2);
+        }
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +89,7 @@ public final class DirectoryMeetingPlace implements MeetingStore {
         Path file = stream(name);
         // The listing is slow, but corrects an NFS client that has cached that the file does not exist.
         if (!Files.exists(file) && !PrivateFiles.list(streamDirectory).contains(name)) {
-            throw new IOException("The stream " + name + " is missing or incomplete in the " + this + ".");
+            throw new NoSuchFileException(file.toString(), null, "the stream is missing or incomplete");
         }
         return Files.newInputStream(file);
     }
@@ -100,6 +101,14 @@ public final class DirectoryMeetingPlace implements MeetingStore {
                 .map(file -> file.endsWith(PARTIAL) ? file.substring(0, file.length() - PARTIAL.length()) : file)
                 .filter(MeetingPlaceInput::isName)
                 .distinct()
+                .toList();
+    }
+
+    @Override
+    public List<String> wholeStreams() throws IOException {
+        prepare(streamDirectory);
+        return PrivateFiles.list(streamDirectory).stream()
+                .filter(MeetingPlaceInput::isName)
                 .toList();
     }
 

@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * place, which fails if the record exists.
  *
  * <p>A version is a generation number of fixed width and a random part, so versions sort by age.
+ *
+ * <p>A record whose text was deleted reads as an empty text. Nothing can bring a deleted marker back, so a writer
+ * deletes the remaining files of such a record, and then competes like a first writer.
  */
 final class DirectoryRecord {
 
@@ -42,10 +47,14 @@ final class DirectoryRecord {
     private static final Pattern VERSION = Pattern.compile("[0-9]{" + GENERATION_DIGITS + "}-[0-9a-f-]{36}");
     private static final int READ_ATTEMPTS = 100;
 
+    /** Concurrent writers can make a single attempt to delete old files fail. */
+    private static final int LASTING_PRUNE_FAILURES = 3;
+
     private final Path records;
     private final String name;
     private final Path directory;
     private final String draftPrefix;
+    private final AtomicInteger pruneFailures = new AtomicInteger();
     private volatile String syncedVersion = "";
 
     DirectoryRecord(Path records, String name) {
@@ -60,15 +69,24 @@ final class DirectoryRecord {
             return Optional.empty();
         }
         IOException failure = null;
+        List<String> files = List.of();
+        int unchanged = 0;
         for (int attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
-            // A listing can miss a marker that is being renamed.
-            Optional<String> version = currentVersion(PrivateFiles.list(directory));
+            List<String> before = files;
+            files = sortedFiles();
+            unchanged = files.equals(before) ? unchanged + 1 : 0;
+            // A listing can miss a file during a write, but each write changes the names. A lasting gap is damage.
+            boolean isSettled = unchanged >= READ_ATTEMPTS / 2;
+            Optional<String> version = currentVersion(files);
             if (version.isEmpty()) {
+                if (isSettled) {
+                    return readUnmarked(files);
+                }
                 continue;
             }
             String text;
-            try (InputStream in = Files.newInputStream(directory.resolve(version.get() + TEXT))) {
-                text = new String(in.readNBytes(MeetingPlaceInput.MAX_TEXT_LENGTH), StandardCharsets.US_ASCII);
+            try {
+                text = isSettled && !files.contains(version.get() + TEXT) ? "" : readText(version.get());
             } catch (IOException e) {
                 // A later writer may have deleted the text. NFS reports that as a stale file handle.
                 failure = e;
@@ -84,17 +102,57 @@ final class DirectoryRecord {
                 failure);
     }
 
+    /** Reads a record without a marker. Its text is known only if there is a single candidate. */
+    private Optional<Entry> readUnmarked(List<String> files) throws IOException {
+        List<String> texts = versions(files, TEXT).toList();
+        return Optional.of(new Entry(texts.size() == 1 ? readText(texts.get(0)) : "", unmarkedVersion(files)));
+    }
+
+    private static String unmarkedVersion(List<String> files) {
+        return "unmarked/" + String.join("/", files);
+    }
+
+    private List<String> sortedFiles() throws IOException {
+        return PrivateFiles.list(directory).stream().sorted().toList();
+    }
+
+    private String readText(String version) throws IOException {
+        try (InputStream in = Files.newInputStream(directory.resolve(version + TEXT))) {
+            return new String(in.readNBytes(MeetingPlaceInput.MAX_TEXT_LENGTH), StandardCharsets.US_ASCII);
+        }
+    }
+
+    /** Deletes a record without a marker. A delayed call cannot harm a later record, whose files have other names. */
+    private boolean deleteUnmarked(String expected) throws IOException {
+        List<String> files = sortedFiles();
+        if (!expected.equals(unmarkedVersion(files))) {
+            return false;
+        }
+        for (String file : files) {
+            Files.deleteIfExists(directory.resolve(file));
+        }
+        try {
+            Files.deleteIfExists(directory);
+            return true;
+        } catch (DirectoryNotEmptyException e) {
+            return false;
+        }
+    }
+
     /** Returns the new entry, or an empty optional if the record was not as expected. */
     Optional<Entry> compareAndSet(@Nullable Entry expected, String text) throws IOException {
         if (expected != null && !VERSION.matcher(expected.version()).matches()) {
-            return Optional.empty();
+            return deleteUnmarked(expected.version()) ? compareAndSet(null, text) : Optional.empty();
         }
         String version = newVersion(expected == null ? 1 : generation(expected.version()) + 1);
         boolean written = expected == null ? create(version, text) : replace(expected.version(), version, text);
         try {
             prune();
+            pruneFailures.set(0);
         } catch (IOException e) {
-            LOG.debug("cannot delete the old files of {}; the next write tries again", directory, e);
+            if (pruneFailures.incrementAndGet() == LASTING_PRUNE_FAILURES) {
+                LOG.warn("cannot delete the old files of {}; check the permissions: {}", directory, e.toString());
+            }
         }
         return written ? Optional.of(new Entry(text, version)) : Optional.empty();
     }
@@ -119,7 +177,7 @@ final class DirectoryRecord {
     }
 
     private boolean replace(String expected, String version, String text) throws IOException {
-        if (!exists()) {
+        if (!PrivateFiles.list(directory).contains(expected + MARKER)) {
             return false;
         }
         writeText(directory, version, text);
