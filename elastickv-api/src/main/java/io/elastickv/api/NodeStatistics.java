@@ -1,6 +1,7 @@
 package io.elastickv.api;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -106,6 +107,15 @@ public interface NodeStatistics {
      *     version 5
      */
     default Optional<Duration> shippingLag() {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns when the last verification began that read the whole log in the meeting place and found no damage.
+     *
+     * @return the time, or an empty optional if no log is shipped, or this node knows of no such verification yet
+     */
+    default Optional<Instant> lastLogVerification() {
         return Optional.empty();
     }
 

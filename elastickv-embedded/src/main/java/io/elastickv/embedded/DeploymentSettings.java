@@ -25,6 +25,9 @@ final class DeploymentSettings {
     @Nullable
     Duration backupInterval;
 
+    @Nullable
+    Duration retention;
+
     int retainedBackups = DEFAULT.retainedBackups();
     WaitMode waitMode = DEFAULT.waitMode();
     boolean acceptsLoss;
@@ -54,6 +57,7 @@ final class DeploymentSettings {
                     + " set meetingPlace, for example to MeetingPlace.jdbc(dataSource)");
         }
         needs(backupInterval != null, "backups", meetingPlace != null, "meetingPlace");
+        needs(retention != null, "retention", meetingPlace != null, "meetingPlace");
         needs(waitMode != WaitMode.NEVER, "waitForMeetingPlace", meetingPlace != null, "meetingPlace");
         // A node that restarts after a power cut would replace the shipped writes with its own older state.
         needs(waitMode != WaitMode.NEVER, "waitForMeetingPlace", durability == Durability.FSYNC, "durability = FSYNC");
@@ -72,6 +76,9 @@ final class DeploymentSettings {
         }
         SettingChecks.between("backups: interval", interval(), Duration.ofSeconds(1), Duration.ofDays(30));
         SettingChecks.range("backups: retained", retainedBackups, 1, 1_000);
+        if (retention != null) {
+            SettingChecks.between("retention", retention, Duration.ofSeconds(1), Duration.ofDays(35));
+        }
         SettingChecks.between("handOverTimeout", handOverTimeout, Duration.ofSeconds(1), Duration.ofHours(1));
     }
 
@@ -109,6 +116,7 @@ final class DeploymentSettings {
                 meetingPlace,
                 interval(),
                 retainedBackups,
+                retention,
                 waitMode,
                 acceptsLoss,
                 handOverTimeout,

@@ -423,8 +423,8 @@ public final class Elastickv {
 
     /**
      * Sets which older states the {@linkplain #meetingPlace meeting place} keeps beside the newest state. By default, a
-     * cluster that is being written keeps a state every 15 minutes, and 4 states in all. Below cluster version 5, each
-     * state is a complete backup.
+     * cluster that is being written keeps a state every 15 minutes, and 4 states in all. Older states also expire after
+     * the {@link #retention}. Below cluster version 5, each state is a complete backup.
      *
      * @param interval the time between two older states, from 1 second to 30 days
      * @param retained the number of states to keep, including the newest, from 1 to 1,000
@@ -433,6 +433,19 @@ public final class Elastickv {
     public Elastickv backups(Duration interval, int retained) {
         deployment.backupInterval = Objects.requireNonNull(interval, "interval");
         deployment.retainedBackups = retained;
+        return this;
+    }
+
+    /**
+     * Sets for how long {@link SavedStates} can export any past second. The meeting place needs room for all writes of
+     * up to twice this time, and deleted values remain there for as long. The default is the time that the older states
+     * of {@link #backups} span, normally 45 minutes, and heavy writes shorten the default to save space.
+     *
+     * @param retention the time, from 1 second to 35 days
+     * @return this builder
+     */
+    public Elastickv retention(Duration retention) {
+        deployment.retention = Objects.requireNonNull(retention, "retention");
         return this;
     }
 

@@ -32,6 +32,32 @@ public final class SavedStates {
      */
     public record State(Instant takenAt, long bytes, boolean complete, boolean fromLog) {}
 
+    /**
+     * A time in which every second can be {@linkplain #exportTo(Path, Instant) exported}.
+     *
+     * @param from the time of the period's first state
+     * @param until the time of the period's last change
+     */
+    public record Period(Instant from, Instant until) {}
+
+    /**
+     * The result of {@link #verify}.
+     *
+     * @param streams the number of intact streams
+     * @param bytes the size of the intact streams
+     * @param problems a description of each missing or damaged part. The verification ends after about 100 problems.
+     */
+    public record Verification(long streams, long bytes, List<String> problems) {
+        /**
+         * Returns whether no problem was found.
+         *
+         * @return true if all states can be read
+         */
+        public boolean isIntact() {
+            return problems.isEmpty();
+        }
+    }
+
     private final MeetingStore place;
 
     private SavedStates(MeetingStore place) {
@@ -61,6 +87,32 @@ public final class SavedStates {
     }
 
     /**
+     * Lists the periods that the log covers. There is normally one period, which reaches back by at least the
+     * {@linkplain Elastickv#retention retention}. A repair or a long outage of the meeting place leaves a gap.
+     *
+     * @return the periods, with the oldest first
+     * @throws IOException if the meeting place is unavailable or damaged, or needs a later release
+     */
+    public List<Period> periods() throws IOException {
+        return SavedStateReader.spans(place).stream()
+                .map(span ->
+                        new Period(Instant.ofEpochMilli(span.fromMillis()), Instant.ofEpochMilli(span.untilMillis())))
+                .toList();
+    }
+
+    /**
+     * Reads all listed states and periods at full speed, and compares their checksums. A meeting place without any
+     * state counts as a problem.
+     *
+     * @return the findings
+     * @throws IOException if the meeting place is unavailable, or needs a later release
+     */
+    public Verification verify() throws IOException {
+        SavedStateReader.Findings found = SavedStateReader.verify(place);
+        return new Verification(found.streams(), found.bytes(), List.copyOf(found.problems()));
+    }
+
+    /**
      * Writes the newest state to a file with the same contents as an {@linkplain io.elastickv.api.Backups export}. The
      * file appears only when it is complete, and temporary files are kept in the same directory.
      *
@@ -77,12 +129,14 @@ public final class SavedStates {
     }
 
     /**
-     * Writes an older state to a file, like {@link #exportTo(Path)}.
+     * Writes the state of a past time to a file, like {@link #exportTo(Path)}. The file has no write that began after
+     * that time. Unless shipping was behind, the file has every write that was acknowledged a second earlier. The
+     * result has the exact time of the state.
      *
      * @param file the file to create
-     * @param takenAt the exact time of a {@linkplain #list listed} state
+     * @param takenAt the time of a {@linkplain #list listed} state, or any time within or after the {@link #periods}
      * @return a description of the file
-     * @throws io.elastickv.api.InvalidRequestException if the file exists, or no state has that time any more
+     * @throws io.elastickv.api.InvalidRequestException if the file exists, or the time is not retained
      * @throws IOException if the state cannot be read, a shard does not fit, or the file cannot be written
      */
     public BackupInfo exportTo(Path file, Instant takenAt) throws IOException {

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,11 @@ final class LocalStatistics implements NodeStatistics {
     @Override
     public Optional<Duration> shippingLag() {
         return Optional.ofNullable(deployment).flatMap(NodeDeployment::shippingLag);
+    }
+
+    @Override
+    public Optional<Instant> lastLogVerification() {
+        return Optional.ofNullable(deployment).flatMap(NodeDeployment::lastLogVerification);
     }
 
     @Override

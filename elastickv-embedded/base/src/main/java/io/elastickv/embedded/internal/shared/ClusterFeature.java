@@ -133,7 +133,10 @@ public enum ClusterFeature {
     FOLLOWER_COMMITS(5),
 
     /** The stored policies of maps, which older nodes would ignore. */
-    MAP_POLICIES(5);
+    MAP_POLICIES(5),
+
+    /** The second format of the shipped log's head, which keeps earlier bases and the periods that they cover. */
+    LOG_HISTORY(6);
 
     private final int version;
 

@@ -161,7 +161,7 @@ final class RealNode extends SimulatedProcess {
                         new NodeConfig.Driving(true, scenario.driverSettings, UnaryOperator.identity()),
                         null),
                 new NodeConfig.Deployment(
-                        scenario.isDisposable(), null, never, 1, WaitMode.NEVER, false, never, false, null),
+                        scenario.isDisposable(), null, never, 1, null, WaitMode.NEVER, false, never, false, null),
                 this,
                 this::wallMillis);
     }

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.node.shipping.LogOwner;
+import io.elastickv.embedded.internal.node.shipping.LogSource;
 import io.elastickv.embedded.internal.node.shipping.Shipping;
 import io.elastickv.embedded.internal.node.shipping.WaitPolicy;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -26,12 +27,17 @@ final class ClusterLog implements LogOwner {
     private final LifecycleContext context;
     private final NodeAccess access;
     private final RecordStore records;
+    private final long startMillis;
     private final OncePerInterval sizeChecks = new OncePerInterval(Duration.ofMinutes(15));
+
+    private volatile boolean allowsHistory;
+    private volatile boolean hasBackups;
 
     ClusterLog(LifecycleContext context, NodeAccess access, RecordStore records) {
         this.context = context;
         this.access = access;
         this.records = records;
+        this.startMillis = context.wallMillis().getAsLong();
         this.policy = access.logSource().policy();
         this.shipping = new Shipping(access.context(), access.logSource(), this, context.jobs());
     }
@@ -43,7 +49,9 @@ final class ClusterLog implements LogOwner {
 
     @Override
     public void check() throws IOException {
-        if (!mayWrite(records.update(this::announce))) {
+        ClusterRecord record = records.update(this::announce);
+        allowsHistory = ClusterFeature.LOG_HISTORY.isIn(record.version);
+        if (!mayWrite(record)) {
             throw new IOException("the cluster's record does not list this node as a member of the running cluster");
         }
     }
@@ -91,6 +99,24 @@ final class ClusterLog implements LogOwner {
     }
 
     @Override
+    public boolean allowsHistory() {
+        return allowsHistory;
+    }
+
+    @Override
+    public void onVerified(long millis) throws IOException {
+        access.gossip().attributes().put(LogSource.VERIFIED, Long.toString(millis));
+        // The backups of release 0.3.0 expire too, but not at once if the cluster was stopped for long.
+        if (hasBackups && millis - startMillis > shipping.retentionMillis()) {
+            records.update(record -> {
+                if (mayWrite(record) && record.logged) {
+                    record.backups.removeIf(backup -> millis - backup.takenMillis() > shipping.retentionMillis());
+                }
+            });
+        }
+    }
+
+    @Override
     public void onSize(long bytes) {
         CatalogState catalog = access.placement().catalog().state();
         // In a smaller cluster, each node already holds all data.
@@ -109,6 +135,8 @@ final class ClusterLog implements LogOwner {
 
     /** Lets the writes wait as soon as they can be restored. Until then, an upgraded cluster relies on its backups. */
     void polled(ClusterRecord record) throws IOException {
+        allowsHistory = ClusterFeature.LOG_HISTORY.isIn(record.version);
+        hasBackups = !record.backups.isEmpty();
         // A node promises before it joins. Otherwise its replicas would make the log incomplete until its next poll.
         boolean joins = context.settings().disposable()
                 && record.state == ClusterRecord.State.RUNNING
@@ -149,7 +177,7 @@ final class ClusterLog implements LogOwner {
     void end(String cluster, Collection<String> sealed, Duration timeout) throws IOException {
         String seal = "stop-" + context.environment().randomHex(4) + ClusterRecord.FINAL_SUFFIX;
         records.update(record -> record.upload = record.isRunning(cluster) ? seal : record.upload);
-        if (!shipping.flush(timeout)) {
+        if (!shipping.finish(timeout)) {
             throw new IOException("the last writes have not reached the meeting place");
         }
         ClusterRecord ended = records.update(record -> {

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.node.checkpoint.SnapshotMemory;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.node.shipping.stored.LogReplay;
+import io.elastickv.embedded.internal.node.shipping.stored.RestoreChoices;
 import io.elastickv.embedded.internal.node.shipping.stored.RestorePoint;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLogWriter;
@@ -16,13 +17,13 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,26 +73,32 @@ final class LogRestore {
 
     /** Starts or cancels the early replay, depending on whether this node may be about to found a cluster. */
     void anticipate(ClusterRecord record, NodeView view) {
-        if (!view.present().isEmpty() || !(record.founder.isEmpty() || record.founder.equals(context.id()))) {
+        boolean founderIsSilent =
+                !record.founder.isEmpty() && record.watchedSeconds > 0 && !record.answered.contains(record.founder);
+        if (!view.present().isEmpty()
+                || !(founderIsSilent || record.founder.isEmpty() || record.founder.equals(context.id()))) {
             cancel();
             return;
         }
         CompletableFuture<Optional<Replayed>> result = new CompletableFuture<>();
 
         if (record.logged
-                && record.state == ClusterRecord.State.RUNNING
+                && (founderIsSilent || record.state == ClusterRecord.State.RUNNING)
                 && record.rollCall != 0
                 && early.compareAndSet(null, result)) {
-            context.jobs().execute(() -> replayEarly(record.cluster, result));
+            context.jobs().execute(() -> replayEarly(record, result));
         }
     }
 
-    private void replayEarly(String cluster, CompletableFuture<Optional<Replayed>> result) {
+    private void replayEarly(ClusterRecord record, CompletableFuture<Optional<Replayed>> result) {
         try {
             ShippedLog log = ShippedLog.read(place, context.environment());
             if (log.hasBase()
-                    && (log.isCompleteFor(cluster) || context.settings().acceptsLoss())) {
-                LogReplay states = replay(log, log.points().get(log.points().size() - 1), result::isDone);
+                    && (record.state != ClusterRecord.State.RUNNING
+                            || log.isCompleteFor(record.cluster)
+                            || context.settings().acceptsLoss())) {
+                LogReplay states =
+                        replay(log, log.points().get(log.points().size() - 1), result::isDone, reached -> {});
                 if (!result.complete(Optional.of(new Replayed(log, states)))) {
                     states.close();
                 }
@@ -126,32 +133,35 @@ final class LogRestore {
             return null;
         }
         ShippedLogWriter writer = ShippedLogWriter.open(place, context.environment(), owner, !mustBeNewest);
-        List<RestorePoint> points = writer.log().points();
-        for (int i = points.size() - 1; i >= 0; i--) {
+        RestoreChoices choices = new RestoreChoices(writer.log(), !mustBeNewest);
+        DamagedLogException first = null;
+        for (RestorePoint point = choices.next(); point != null; point = choices.next()) {
             try {
-                return restore(writer, points.get(i), layout);
+                return restore(writer, point, layout, choices::onReached);
             } catch (DamagedLogException e) {
-                if (mustBeNewest) {
-                    throw e;
-                }
+                first = Objects.requireNonNullElse(first, e);
+                choices.onDamage(e);
                 LOG.warn(
-                        "node {} skips the state of {}: {}",
+                        "node {} cannot restore the state of {} from the base {}: {}",
                         context.name(),
-                        Instant.ofEpochMilli(points.get(i).millis()),
+                        Instant.ofEpochMilli(point.millis()),
+                        point.base().name(),
                         e.getMessage());
             }
         }
         if (mustBeNewest) {
-            throw new DamagedLogException("its head record is missing", null);
+            throw first != null ? first : new DamagedLogException("its head record is missing", null);
         }
         return null;
     }
 
-    private Restored restore(ShippedLogWriter writer, RestorePoint point, ClusterLayout layout) throws IOException {
+    private Restored restore(
+            ShippedLogWriter writer, RestorePoint point, ClusterLayout layout, Consumer<RestorePoint> progress)
+            throws IOException {
         LOG.info("node {} restores the state of {} from the log", context.name(), Instant.ofEpochMilli(point.millis()));
         ShippedLog log = writer.log();
         LogReplay anticipated = takeEarly(log);
-        LogReplay states = anticipated != null ? anticipated : replay(log, point, () -> false);
+        LogReplay states = anticipated != null ? anticipated : replay(log, point, () -> false, progress);
         try {
             return new Restored(new Succession(states, log.endsAt(point) ? writer : null).prepare(layout), states);
         } catch (IOException | RuntimeException | Error e) {
@@ -176,7 +186,9 @@ final class LogRestore {
         return null;
     }
 
-    private LogReplay replay(ShippedLog log, RestorePoint point, BooleanSupplier cancelled) throws IOException {
+    private LogReplay replay(
+            ShippedLog log, RestorePoint point, BooleanSupplier cancelled, Consumer<RestorePoint> progress)
+            throws IOException {
         NodeConfig config = access.context().config();
         SnapshotMemory memory = SnapshotMemory.of(config);
         Path scratch = Objects.requireNonNull(config.storage().dataDirectory())
@@ -189,8 +201,18 @@ final class LogRestore {
             }
 
             @Override
+            public boolean isWanted() {
+                return !cancelled.getAsBoolean() && !context.node().hasEnded();
+            }
+
+            @Override
+            public void onReached(RestorePoint reached) {
+                progress.accept(reached);
+            }
+
+            @Override
             public void checkRoom(long entries, long bytes) throws IOException {
-                if (cancelled.getAsBoolean() || context.node().hasEnded()) {
+                if (!isWanted()) {
                     throw new IOException("the restore is no longer needed");
                 }
                 awaitRoom(memory, entries, bytes);

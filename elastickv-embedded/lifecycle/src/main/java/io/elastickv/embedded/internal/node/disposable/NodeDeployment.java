@@ -18,6 +18,7 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -226,6 +227,11 @@ public final class NodeDeployment {
     /** Returns how long ago the meeting place last had all committed writes, if the log is shipped. */
     public Optional<Duration> shippingLag() {
         return access.logSource().ships() ? Optional.of(access.logSource().lag()) : Optional.empty();
+    }
+
+    /** See {@link io.elastickv.api.NodeStatistics#lastLogVerification}. */
+    public Optional<Instant> lastLogVerification() {
+        return access.logSource().lastVerification();
     }
 
     Answer acceptLoss() {

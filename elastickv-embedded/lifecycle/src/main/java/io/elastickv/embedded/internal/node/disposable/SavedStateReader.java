@@ -5,9 +5,12 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.embedded.internal.backup.file.BackupContents;
 import io.elastickv.embedded.internal.backup.file.BackupWriter;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.node.shipping.stored.LogExport;
+import io.elastickv.embedded.internal.node.shipping.stored.LogVerifier;
 import io.elastickv.embedded.internal.node.shipping.stored.RestorePoint;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
@@ -21,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +37,11 @@ import org.slf4j.LoggerFactory;
 public final class SavedStateReader {
     private static final Logger LOG = LoggerFactory.getLogger(SavedStateReader.class);
     private static final int ATTEMPTS = 5;
+    private static final String NO_STATE =
+            "the meeting place has no saved state; check its location and the cluster's name";
+
+    /** See {@code SavedStates.Verification}. */
+    public record Findings(long streams, long bytes, List<String> problems) {}
 
     /** See {@code SavedStates.State}. */
     public record Description(Instant takenAt, long bytes, boolean complete, boolean fromLog) {}
@@ -41,16 +50,17 @@ public final class SavedStateReader {
      * A state that can be exported.
      *
      * @param name the name of the backup's stream or of the log's base
-     * @param point null for a backup
+     * @param moment null for a backup
      */
-    private record Saved(
-            String name,
-            Instant takenAt,
-            boolean complete,
-            @Nullable RestorePoint point) {}
+    private record Saved(String name, Instant takenAt, boolean complete, LogExport.@Nullable Moment moment) {}
 
     private final MeetingStore place;
     private final LogExport export;
+    private final boolean usesLog;
+    private final List<String> recordProblems = new ArrayList<>();
+
+    /** The damage because of which the newest state may be missing. */
+    private final @Nullable DamagedLogException shortening;
 
     /** The states, with the oldest first. */
     private final List<Saved> states = new ArrayList<>();
@@ -58,23 +68,30 @@ public final class SavedStateReader {
     private SavedStateReader(MeetingStore place) throws IOException {
         this.place = place;
         // The record is read first, so that the log has everything that the record promises.
-        ClusterRecord record = readRecord(place);
+        ClusterRecord record = readRecord(place, recordProblems);
         this.export = LogExport.open(place);
         for (ClusterRecord.Backup backup : record.backups) {
             boolean newest = backup.equals(record.backups.get(record.backups.size() - 1));
             add(backup.name(), backup.takenMillis(), newest && record.complete && !record.logged, null);
         }
-        if (record.allowsLog() || record.state == ClusterRecord.State.NEW) {
-            ShippedLog log = export.log();
-            boolean complete = (record.complete && record.logged) || log.isCompleteFor(record.cluster);
+        ShippedLog log = export.log();
+        this.usesLog = record.allowsLog() || record.state == ClusterRecord.State.NEW;
+        this.shortening = usesLog ? log.shortening(record.complete && record.logged) : null;
+        if (usesLog) {
+            boolean complete = shortening == null
+                    && !log.needsRepair()
+                    && ((record.complete && record.logged) || log.isCompleteFor(record.cluster));
             for (RestorePoint point : log.points()) {
                 add(point.base().name(), point.millis(), complete && log.endsAt(point), point);
             }
         }
     }
 
-    private static ClusterRecord readRecord(MeetingStore place) throws IOException {
+    private static ClusterRecord readRecord(MeetingStore place, List<String> problems) throws IOException {
         Optional<MeetingStore.Entry> entry = place.read(RecordStore.NAME);
+        if (entry.isEmpty()) {
+            problems.add("the record '" + RecordStore.NAME + "' is missing");
+        }
         try {
             return entry.isEmpty()
                     ? new ClusterRecord()
@@ -82,6 +99,7 @@ public final class SavedStateReader {
         } catch (NewerClusterException e) {
             throw e;
         } catch (IOException e) {
+            problems.add(String.valueOf(e.getMessage()));
             LOG.warn("only the log in the meeting place can be read, because {}", e.getMessage());
             return new ClusterRecord();
         }
@@ -91,7 +109,7 @@ public final class SavedStateReader {
         Instant takenAt = Instant.ofEpochMilli(millis);
         // A retained state is also the present state until the next batch.
         states.removeIf(state -> state.takenAt.equals(takenAt));
-        states.add(new Saved(name, takenAt, complete, point));
+        states.add(new Saved(name, takenAt, complete, point == null ? null : LogExport.Moment.of(point)));
     }
 
     /** Describes the states, with the oldest first. */
@@ -101,7 +119,7 @@ public final class SavedStateReader {
         for (Saved state : reader.states) {
             try {
                 descriptions.add(
-                        new Description(state.takenAt, reader.sizeOf(state), state.complete, state.point != null));
+                        new Description(state.takenAt, reader.sizeOf(state), state.complete, state.moment != null));
             } catch (IOException e) {
                 // A running cluster may have deleted the backup.
                 if (place.streams().contains(state.name) && isStillKept(place, state)) {
@@ -112,9 +130,52 @@ public final class SavedStateReader {
         return descriptions;
     }
 
+    /** Returns the times in which every moment can be exported. */
+    public static List<LogExport.Span> spans(MeetingStore place) throws IOException {
+        return new SavedStateReader(place).spans();
+    }
+
+    private List<LogExport.Span> spans() {
+        return usesLog ? export.spans() : List.of();
+    }
+
+    /** Reads everything that a restore could need. */
+    public static Findings verify(MeetingStore place) throws IOException {
+        SavedStateReader reader;
+        try {
+            reader = new SavedStateReader(place);
+        } catch (DamagedLogException e) {
+            return new Findings(0, 0, List.of(String.valueOf(e.getMessage())));
+        }
+        LogVerifier.Result log = LogVerifier.onRequest(reader.export.log());
+        List<String> problems = reader.recordProblems;
+        log.damage().forEach(damage -> problems.add(String.valueOf(damage.getMessage())));
+        if (reader.states.isEmpty()) {
+            problems.add(NO_STATE);
+        }
+        long streams = log.streams();
+        long bytes = log.bytes();
+        for (Saved backup :
+                reader.states.stream().filter(state -> state.moment == null).toList()) {
+            Path scratch = Files.createTempDirectory("elastickv-verify-");
+            try {
+                reader.write(backup, scratch.resolve("backup"));
+                streams++;
+                bytes += Files.size(scratch.resolve("backup"));
+            } catch (IOException e) {
+                if (isStillKept(place, backup)) {
+                    problems.add("the backup " + backup.name + " cannot be read: " + e.getMessage());
+                }
+            } finally {
+                FileTrees.deleteQuietly(scratch);
+            }
+        }
+        return new Findings(streams, bytes, problems);
+    }
+
     private long sizeOf(Saved state) throws IOException {
-        if (state.point != null) {
-            return export.estimateBytes(state.point);
+        if (state.moment != null) {
+            return export.estimateBytes(state.moment.last());
         }
         try (InputStream data = place.readStream(state.name)) {
             return data.transferTo(OutputStream.nullOutputStream());
@@ -141,19 +202,49 @@ public final class SavedStateReader {
 
     /** Returns whether the cluster still needs all streams of a state. */
     private static boolean isStillKept(MeetingStore place, Saved state) throws IOException {
-        return new SavedStateReader(place)
-                .states.stream().anyMatch(now -> now.name.equals(state.name) && !now.takenAt.isBefore(state.takenAt));
+        SavedStateReader now = new SavedStateReader(place);
+        return state.moment != null
+                ? now.export.keeps(state.moment)
+                : now.states.stream().anyMatch(one -> one.name.equals(state.name));
     }
 
-    private Saved find(@Nullable Instant takenAt) {
+    private Saved find(@Nullable Instant time) throws IOException {
+        if (states.isEmpty()) {
+            throw ApiMapping.invalid(NO_STATE);
+        }
+        Saved newest = states.get(states.size() - 1);
+        if (shortening != null && (time == null || time.isAfter(newest.takenAt))) {
+            throw new IOException(
+                    shortening.getMessage() + ". The newest readable state is that of " + newest.takenAt
+                            + "; give that time to export it",
+                    shortening);
+        }
+        if (time == null) {
+            return newest;
+        }
         return states.stream()
-                .filter(state -> takenAt == null || state.takenAt.equals(takenAt))
-                .reduce((older, newer) -> newer)
-                .orElseThrow(() -> ApiMapping.invalid(
-                        states.isEmpty()
-                                ? "the meeting place has no saved state; check its location and the cluster's name"
-                                : "the meeting place has no state of " + takenAt
-                                        + "; list the states again, or omit the time to export the newest state"));
+                .filter(state -> state.takenAt.equals(time))
+                .findFirst()
+                .or(() -> between(time, newest))
+                .orElseThrow(() -> ApiMapping.invalid("the meeting place has no state of " + time
+                        + "; choose a listed state or a past time within "
+                        + spans().stream()
+                                .map(span -> Instant.ofEpochMilli(span.fromMillis()) + " to "
+                                        + Instant.ofEpochMilli(span.untilMillis()))
+                                .toList()
+                        + ", or omit the time to export the newest state"));
+    }
+
+    private Optional<Saved> between(Instant time, Saved newest) {
+        if (!usesLog
+                || time.isBefore(Instant.EPOCH)
+                || (time.isAfter(newest.takenAt)
+                        && time.isAfter(Instant.ofEpochMilli(Environment.SYSTEM.wallMillis() + 1)))) {
+            return Optional.empty();
+        }
+        // The cuts' times are rounded down, so a cut in the same millisecond may have followed a more precise time.
+        long millis = time.toEpochMilli() - (time.equals(time.truncatedTo(ChronoUnit.MILLIS)) ? 0 : 1);
+        return export.at(millis).map(moment -> new Saved(moment.last().base().name(), time, false, moment));
     }
 
     private BackupInfo write(Saved state, Path target) throws IOException {
@@ -164,9 +255,9 @@ public final class SavedStateReader {
         }
         Path scratch = Files.createTempDirectory(parent, "elastickv-export-");
         try {
-            return state.point == null
+            return state.moment == null
                     ? copyBackup(state.name, target, scratch.resolve("backup"))
-                    : export.write(state.point, target, scratch);
+                    : export.write(state.moment, target, scratch);
         } finally {
             FileTrees.deleteQuietly(scratch);
         }

@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +38,9 @@ final class BaseUpload {
 
     private static final int MAX_THREADS = 8;
 
+    /** A few failures are normal when a replica moves. */
+    private static final int QUIET_FAILURES = 4;
+
     /** A copy that takes longer than this time plus ten seconds per megabyte is left to hang, and starts again. */
     private static final long STALL_NANOS = 60_000_000_000L;
 
@@ -50,7 +52,7 @@ final class BaseUpload {
 
     private final NodeContext context;
     private final Environment environment;
-    private final Executor jobs;
+    private final ShippingTask task;
     private final Runnable onStored;
     private final Map<Integer, Position> startPositions;
     private final Map<Integer, Long> recoveries = new HashMap<>();
@@ -72,15 +74,15 @@ final class BaseUpload {
      *
      * @param onStored is called when no snapshot is missing any more
      */
-    BaseUpload(NodeContext context, Executor jobs, ShippedLogWriter writer, Runnable onStored) {
-        this.context = context;
+    BaseUpload(ShippingTask task, ShippedLogWriter writer, long liveBytes, Runnable onStored) throws IOException {
+        this.task = task;
+        this.context = task.context();
         this.environment = context.config().environment();
-        this.jobs = jobs;
         this.onStored = onStored;
-        this.start = writer.beginBase();
+        this.start = writer.beginBase(liveBytes);
         this.copies = writer.log().hasBase() ? 1 : URGENT_COPIES;
         this.startPositions = Map.copyOf(writer.log().positions());
-        this.warnings = OncePerInterval.delayed(Duration.ofMinutes(1), environment.nanoTime());
+        this.warnings = new OncePerInterval(Duration.ofMinutes(1));
     }
 
     /** Starts to copy the snapshots that are missing, and returns whether none is missing. */
@@ -109,7 +111,7 @@ final class BaseUpload {
                     && !stored.containsKey(group)
                     && copying.putIfAbsent(group, now + STALL_NANOS) == null) {
                 threads.incrementAndGet();
-                Tasks.tryExecute(jobs, () -> copy(group), "the base is not written because the node is closing");
+                Tasks.tryExecute(task.jobs(), () -> copy(group), "the base is not written because the node is closing");
             }
         }
     }
@@ -127,6 +129,7 @@ final class BaseUpload {
     }
 
     private void copy(int group) {
+        int failures = 0;
         try {
             for (int attempt = 0; !Thread.currentThread().isInterrupted(); attempt++) {
                 String node = wanted.get(group);
@@ -139,7 +142,7 @@ final class BaseUpload {
                         environment.park(Backoff.BUSY.nanos(attempt));
                     }
                 } catch (IOException | RuntimeException | Error e) {
-                    if (warnings.tryAcquire(environment.nanoTime())) {
+                    if (++failures > QUIET_FAILURES && warnings.tryAcquire(environment.nanoTime())) {
                         LOG.warn(
                                 "node {} cannot write a base to the meeting place, and keeps trying: {}",
                                 context.config().name(),
@@ -162,8 +165,7 @@ final class BaseUpload {
 
     private boolean copySnapshot(int group, String node) throws IOException {
         Position least = startPositions.get(group);
-        MeetingStore place =
-                Objects.requireNonNull(context.config().deployment().meetingPlace());
+        MeetingStore place = task.place();
         try (SnapshotStream snapshot = SnapshotStream.open(
                 environment,
                 context.channel().rpc(),
@@ -202,7 +204,7 @@ final class BaseUpload {
             numbers.put(group, snapshot.stream);
             bytes += snapshot.bytes;
         }
-        writer.publish(start, numbers, bytes, context.config().deployment().retainedBackups());
+        writer.publish(start, numbers, bytes, task.wallMillis(), task.retention());
         LOG.debug(
                 "node {} has written a base of {} bytes to the meeting place",
                 context.config().name(),

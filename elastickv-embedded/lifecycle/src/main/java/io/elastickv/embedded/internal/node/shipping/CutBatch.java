@@ -50,7 +50,8 @@ final class CutBatch {
         this.unrequested = cut.groups().iterator();
     }
 
-    Outcome ship(long cutMillis) throws IOException {
+    /** Appends the batch, and stores it unless {@code defers} is set. */
+    Outcome ship(long cutMillis, boolean defers) throws IOException {
         for (int group : cut.groups()) {
             readAhead();
             Outcome outcome = add(group);
@@ -64,8 +65,14 @@ final class CutBatch {
         }
         List<Integer> ended = cut.ended(positions);
         positions.entrySet().removeAll(writer.log().positions().entrySet());
-        if (!positions.isEmpty() || !ended.isEmpty()) {
+        boolean hasChanged = !positions.isEmpty() || !ended.isEmpty();
+        if (hasChanged && defers) {
+            writer.defer(cutMillis, positions, ended);
+        } else if (hasChanged) {
             writer.commit(cutMillis, positions, ended);
+        }
+        if (writer.hasDeferred()) {
+            return Outcome.SHIPPED; // The replicas must keep the entries until a later survey reports them as stored.
         }
         ignored.putAll(positions);
         sources.tell(cut.nodes(), sources.shipped(ignored, writer.log().hasBase()));

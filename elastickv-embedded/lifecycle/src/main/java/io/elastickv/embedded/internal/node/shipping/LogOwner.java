@@ -14,6 +14,12 @@ public interface LogOwner extends ShippedLogWriter.Authority {
     /** Is called when the log has a base, and again whenever its number of restorable states may have changed. */
     void onRestorable(int states) throws IOException;
 
+    /** Returns whether the cluster's record shuts out the releases that cannot read the log's history. */
+    boolean allowsHistory();
+
+    /** Is called when a verification that began at the given time has found the whole log intact. */
+    void onVerified(long millis) throws IOException;
+
     /** Is called periodically with the approximate size of all data, as a base would have it. */
     void onSize(long bytes);
 }

@@ -5,29 +5,25 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
-import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Shipped;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Survey;
+import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.node.shipping.stored.LogItems;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
+import io.elastickv.embedded.internal.node.shipping.stored.Retention;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLogWriter;
-import io.elastickv.embedded.internal.node.shipping.stored.StreamSweep;
 import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.raft.ShippingGate.Offer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +42,9 @@ final class LogShipper {
     private static final long VERIFY_NANOS = 4_000_000_000L;
     private static final long QUIET_FAILURE_NANOS = 5_000_000_000L;
 
+    /** The longest time between two writes of deferred batches, whatever the {@link RequestBudget} says. */
+    private static final long DEFER_NANOS = 2_900_000_000L;
+
     /** The limits for a hold, and for the wait for a survey's answers. The limit doubles after a failed cut. */
     private static final int SHORTEST_HOLD_MILLIS = 100;
 
@@ -55,15 +54,15 @@ final class LogShipper {
 
     private final NodeContext context;
     private final Environment environment;
-    private final NodeConfig.Deployment settings;
+    private final ShippingTask task;
+    private final Retention retention;
+    private final LogUpkeep upkeep;
+    private final BaseSchedule schedule;
     private final LogSource local;
     private final Sources sources;
     private final LogOwner owner;
-    private final Executor jobs;
-    private final Queue<CompletableFuture<Boolean>> flushes;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
-    private final OncePerInterval verifications = new OncePerInterval(Duration.ofNanos(VERIFY_NANOS));
-    private final AtomicBoolean sweeping = new AtomicBoolean();
+    private final OncePerInterval verifications;
 
     private @Nullable ShippedLogWriter writer;
     private boolean usable;
@@ -71,36 +70,29 @@ final class LogShipper {
     private int holdMillis = SHORTEST_HOLD_MILLIS;
     private long roundNanos;
     private long succeededNanos;
+    private long storedNanos;
     private int failedRounds;
     private boolean hasGap;
     private volatile @Nullable BaseUpload base;
-    private volatile boolean needsSweep;
-    private volatile boolean lacksStream;
     private volatile long progressNanos;
 
-    /**
-     * Creates a shipper.
-     *
-     * @param flushes the futures to complete when a cut that began after their arrival can be restored
-     */
-    LogShipper(
-            NodeContext context,
-            LogSource local,
-            LogOwner owner,
-            Executor jobs,
-            Queue<CompletableFuture<Boolean>> flushes) {
-        this.context = context;
-        this.environment = context.config().environment();
-        this.settings = context.config().deployment();
-        this.local = local;
+    LogShipper(ShippingTask task) {
+        this.task = task;
+        this.context = task.context();
+        this.environment = task.environment();
+        this.retention = task.retention();
+        this.upkeep = new LogUpkeep(task);
+        this.schedule = new BaseSchedule(task);
+        this.local = task.local();
         this.sources = new Sources(context, local);
-        this.owner = owner;
-        this.jobs = jobs;
-        this.flushes = flushes;
+        this.owner = task.owner();
+        this.verifications =
+                new OncePerInterval(Duration.ofNanos((task.place().billsRequests() ? 5 : 1) * VERIFY_NANOS));
         this.offers = new Offers(environment);
         this.roundNanos = environment.nanoTime();
         this.succeededNanos = roundNanos;
         this.progressNanos = roundNanos;
+        this.storedNanos = roundNanos;
     }
 
     /** Returns when the thread last made progress. Thread-safe. */
@@ -133,6 +125,7 @@ final class LogShipper {
                 }
             }
         } finally {
+            upkeep.stop();
             // The base stays known to a running sweep, because a failed publication may still take effect.
             Optional.ofNullable(base).ifPresent(BaseUpload::cancel);
         }
@@ -155,7 +148,13 @@ final class LogShipper {
     }
 
     private void step(Offers.Taken taken) throws IOException {
-        ShippedLogWriter open = usable && writer != null && !writer.isDoubted() ? writer : open();
+        ShippedLogWriter open = usable && writer != null ? writer : open();
+        if (owner.allowsHistory()) {
+            open.keepHistory();
+        }
+        if (open.isDoubted()) {
+            open.settle();
+        }
         boolean wantsCut = !shipOffers(open, taken) || taken.wantsCut();
         long now = environment.nanoTime();
         if (now - roundNanos < 0 && (!wantsCut || failedRounds > 0)) {
@@ -170,23 +169,50 @@ final class LogShipper {
             warn("not every shard has a leader that answers in time");
             roundNanos = environment.nanoTime() + Backoff.QUICK.nanos(failedRounds++);
         }
-        if (usable && verifications.tryAcquire(now)) {
-            open.verify(jobs);
+        if (usable) {
+            maintain(open, now);
         }
-        if (usable && needsSweep && !sweeping.getAndSet(true)) {
-            sweep(open);
+    }
+
+    private void maintain(ShippedLogWriter open, long now) throws IOException {
+        if (failedRounds > 0) {
+            storeIfDue(open, now);
         }
+        if (verifications.tryAcquire(now)) {
+            open.verify(task.jobs());
+        }
+        if (isRestorable(open.log()) && open.expire(task.wallMillis(), retention)) {
+            statesChanged(open);
+        }
+        schedule.erase(open);
+        upkeep.advance(
+                open,
+                () -> Optional.ofNullable(base).map(upload -> upload.start).orElse(null));
+    }
+
+    private void storeIfDue(ShippedLogWriter open, long now) throws IOException {
+        if (task.place().hasRoom(0) || now - storedNanos >= DEFER_NANOS) {
+            open.storeDeferred();
+        }
+        storedNanos = open.hasDeferred() ? storedNanos : now;
+    }
+
+    /** Returns whether batches may be collected to save requests, because no write waits for them. */
+    private boolean defers(ShippedLog log, Standings standings) {
+        return task.place().billsRequests()
+                && !standings.anyWaits()
+                && log.positions().values().stream().noneMatch(Position::marked);
     }
 
     private ShippedLogWriter open() throws IOException {
         cluster = owner.cluster();
-        ShippedLogWriter opened =
-                ShippedLogWriter.open(Objects.requireNonNull(settings.meetingPlace()), environment, owner, true);
+        ShippedLogWriter opened = ShippedLogWriter.open(task.place(), environment, owner, true);
         if (writer == null || !opened.continues(writer)) {
             cancelBase();
             hasGap = false;
         }
-        opened.uploadOn(jobs);
+        opened.uploadOn(task.jobs());
+        task.place().reset();
         writer = opened;
         usable = true;
         roundNanos = environment.nanoTime();
@@ -195,22 +221,24 @@ final class LogShipper {
     }
 
     private void statesChanged(ShippedLogWriter open) throws IOException {
-        needsSweep = true;
+        upkeep.requestSweep();
         if (isRestorable(open.log())) {
             owner.onRestorable(open.log().points().size());
         }
     }
 
     private boolean isRestorable(ShippedLog log) {
-        return log.hasBase() && log.cluster().equals(cluster) && !lacksStream;
+        return log.hasBase() && log.cluster().equals(cluster) && !log.needsRepair();
     }
 
     /** Ships the offers that continue a complete log, and returns whether no offer is left. */
     private boolean shipOffers(ShippedLogWriter open, Offers.Taken taken) throws IOException {
-        if (taken.offers().isEmpty() || !open.log().isCompleteFor(cluster) || lacksStream) {
+        if (taken.offers().isEmpty()
+                || !open.log().isCompleteFor(cluster)
+                || open.log().needsRepair()) {
             return taken.offers().isEmpty();
         }
-        long millis = retainIfDue(open);
+        retainIfDue(open);
         Map<Integer, Position> changed = new TreeMap<>();
         boolean all = true;
         for (Offer offer : taken.offers()) {
@@ -225,7 +253,7 @@ final class LogShipper {
             }
         }
         if (!changed.isEmpty()) {
-            open.commit(millis, changed, List.of());
+            open.commit(task.wallMillis(), changed, List.of());
             sources.tell(taken.nodes(), sources.shipped(changed, true));
         }
         return all;
@@ -248,47 +276,69 @@ final class LogShipper {
         return commands.subList(commands.size() - (int) count, commands.size());
     }
 
-    /** Keeps the state before the next batch if such a state is due, and returns the time. */
-    private long retainIfDue(ShippedLogWriter open) throws IOException {
-        long millis = context.config().wallMillis().getAsLong();
-        if (open.retainIfDue(millis, settings.backupInterval(), settings.retainedBackups())) {
+    /** Keeps the state before the next batch if such a state is due. */
+    private void retainIfDue(ShippedLogWriter open) throws IOException {
+        if (open.retainIfDue(task.wallMillis(), retention)) {
             statesChanged(open);
         }
-        return millis;
     }
 
     private boolean round(ShippedLogWriter open, long beganNanos) throws IOException {
         ShippedLog log = open.log();
-        List<CompletableFuture<Boolean>> awaiting = List.copyOf(flushes);
-        Map<Integer, Position> positions = log.cluster().equals(cluster) ? log.positions() : Map.of();
+        List<CompletableFuture<Boolean>> awaiting = List.copyOf(task.flushes());
+        handleDamage(open);
+        boolean isOwn = log.cluster().equals(cluster);
+        Map<Integer, Position> positions = isOwn ? log.positions() : Map.of();
         Set<String> nodes = sources.reachable();
-        Standings seen =
-                sources.survey(nodes, new Survey(0, sources.shipped(positions, isRestorable(log))), 2L * holdMillis);
+        Shipped stored = sources.shipped(isOwn ? open.storedPositions() : Map.of(), isRestorable(log));
+        Standings seen = sources.survey(nodes, new Survey(0, stored), 2L * holdMillis);
         if (!isEnough(seen, log)) {
             adjustHold(seen.nodes().size() == nodes.size());
             return false;
         }
         owner.onSize(seen.liveBytes());
-        if (base == null && isRestorable(log) && open.hasOutgrownBase(seen.liveBytes())) {
-            base = new BaseUpload(context, jobs, open, offers::requestCut);
+        if (schedule.isDue(open, seen) && base == null && isRestorable(log)) {
+            beginBase(open, seen);
         }
         BaseUpload upload = validBase(seen);
         boolean hasSnapshots = upload != null && upload.advance(seen, positions.keySet());
         if ((hasSnapshots || mustRestart(log) || seen.differFrom(positions)) && !shipCut(open, seen.nodes())) {
             return false;
         }
-        if (isRestorable(log)) {
-            if (!awaiting.isEmpty()) {
-                open.settle();
-            }
+        if (!log.hasBase() || (open.hasDeferred() && seen.anyWaits())) {
+            task.place().reset();
+        }
+        if (isRestorable(log) && !awaiting.isEmpty() && !schedule.delaysFlush()) {
+            open.settle();
             local.caughtUp(beganNanos);
             awaiting.forEach(flush -> flush.complete(true));
+        }
+        storeIfDue(open, beganNanos);
+        if (isRestorable(log) && !open.hasDeferred()) {
+            local.caughtUp(beganNanos);
         }
         return true;
     }
 
+    private void handleDamage(ShippedLogWriter open) throws IOException {
+        DamagedLogException damage = task.damage().getAndSet(null);
+        if (damage != null && open.handle(damage)) {
+            LOG.warn(
+                    "node {}: {}. The cluster has all its data and repairs the log, but older states may be lost."
+                            + " Check the meeting place's storage, and whether anything else deletes from it",
+                    context.config().name(),
+                    damage.getMessage());
+            upkeep.requestSweep();
+        }
+    }
+
+    private void beginBase(ShippedLogWriter open, Standings standings) throws IOException {
+        base = new BaseUpload(task, open, standings.liveBytes(), offers::requestCut);
+        schedule.onBegun();
+    }
+
     private boolean mustRestart(ShippedLog log) {
-        return hasGap || lacksStream || !log.cluster().equals(cluster) || (!log.hasBase() && base == null);
+        return hasGap || log.needsRepair() || !log.cluster().equals(cluster) || (!log.hasBase() && base == null);
     }
 
     private boolean isEnough(Standings standings, ShippedLog log) {
@@ -296,9 +346,10 @@ final class LogShipper {
     }
 
     private boolean shipCut(ShippedLogWriter open, Set<String> nodes) throws IOException {
-        long millis = retainIfDue(open);
+        retainIfDue(open);
         Shipped nothing = sources.shipped(Map.of(), false);
         Standings cut = sources.survey(nodes, new Survey(holdMillis, nothing), holdMillis);
+        long millis = task.wallMillis(); // No write in the cut has begun after this time.
         int held = cut.groups().size();
         cut.keepUnchangedUntil(sources.survey(nodes, new Survey(0, nothing), 2L * holdMillis));
         adjustHold(cut.nodes().size() == nodes.size() && cut.groups().size() == held);
@@ -307,13 +358,15 @@ final class LogShipper {
             return false;
         }
         if (mustRestart(open.log())) {
-            restart(open, cut);
+            restart(open, cut, millis);
         }
-        CutBatch.Outcome outcome = new CutBatch(sources, open, cut, this::noteProgress).ship(millis);
+        CutBatch.Outcome outcome =
+                new CutBatch(sources, open, cut, this::noteProgress).ship(millis, defers(open.log(), cut));
         hasGap = outcome == CutBatch.Outcome.GAP;
         BaseUpload upload = validBase(cut);
         if (outcome == CutBatch.Outcome.SHIPPED && upload != null && upload.publish(open, cut)) {
             base = null;
+            schedule.onPublished();
             statesChanged(open);
             sources.tell(nodes, sources.shipped(open.log().positions(), true));
         }
@@ -327,14 +380,14 @@ final class LogShipper {
     }
 
     /** Skips to the committed entries, and begins a base that makes up for the skipped entries. */
-    private void restart(ShippedLogWriter open, Standings cut) throws IOException {
-        if (hasGap || lacksStream) {
+    private void restart(ShippedLogWriter open, Standings cut, long millis) throws IOException {
+        if (hasGap || open.log().needsRepair()) {
             LOG.info(
                     "node {} writes a new base to the meeting place, because {}",
                     context.config().name(),
                     hasGap
                             ? "the replicas no longer have the next entries of the log"
-                            : "a stream of the log is missing");
+                            : "a stream of the log is damaged");
         }
         cancelBase();
         Map<Integer, Position> committed = new TreeMap<>();
@@ -342,14 +395,9 @@ final class LogShipper {
                 .forEach(group ->
                         committed.put(group, new Position(cut.lead(group).committed(), false)));
         String earlier = open.log().cluster();
-        open.restart(
-                cluster,
-                committed,
-                earlier.equals(cluster) || owner.succeeds(earlier),
-                context.config().wallMillis().getAsLong());
-        lacksStream = false;
-        needsSweep = true;
-        base = new BaseUpload(context, jobs, open, offers::requestCut);
+        open.restart(cluster, committed, earlier.equals(cluster) || owner.succeeds(earlier), millis);
+        upkeep.requestSweep();
+        beginBase(open, cut);
     }
 
     /** Returns the base that is being written, after cancelling it if it is outdated. */
@@ -364,27 +412,5 @@ final class LogShipper {
     private void cancelBase() {
         Optional.ofNullable(base).ifPresent(BaseUpload::cancel);
         base = null;
-    }
-
-    private void sweep(ShippedLogWriter open) {
-        needsSweep = false;
-        StreamSweep sweep = open.sweep();
-        jobs.execute(() -> {
-            try {
-                if (!sweep.run(() ->
-                        Optional.ofNullable(base).map(upload -> upload.start).orElse(null))) {
-                    lacksStream = true;
-                }
-            } catch (IOException | RuntimeException | Error e) {
-                LOG.debug(
-                        "node {} deletes the unused streams later",
-                        context.config().name(),
-                        e);
-                environment.park(VERIFY_NANOS);
-                needsSweep = true;
-            } finally {
-                sweeping.set(false);
-            }
-        });
     }
 }

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.common.WaitMode;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Chunk;
@@ -28,9 +29,11 @@ import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +44,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects the local replicas to the node that ships the log. Runs on every data node. Thread-safe. */
 public final class LogSource implements ShippingGate.Policy {
+    /** The attribute in which a node announces the time of its last verification of the log. */
+    public static final String VERIFIED = "elastickv.verified";
+
     private static final long CALL_NANOS = 1_000_000_000L;
     private static final byte[] NOTHING = {};
 
@@ -48,6 +54,7 @@ public final class LogSource implements ShippingGate.Policy {
     private final Environment environment;
     private final WaitPolicy policy;
     private final AtomicLong caughtUpNanos;
+    private final AtomicLong verifiedMillis = new AtomicLong();
 
     /** The other node that has sent the last survey. */
     private volatile @Nullable String remoteShipper;
@@ -121,6 +128,22 @@ public final class LogSource implements ShippingGate.Policy {
     public Duration lag() {
         long sinceNanos = caughtUpNanos.get();
         return Duration.ofNanos(environment.nanoTime() - sinceNanos);
+    }
+
+    /** Returns the latest time of a verification that this node has completed, or has learned of. */
+    public Optional<Instant> lastVerification() {
+        for (String node : context.peers().others()) {
+            NodeStatus status = context.peers().lastStatus(node);
+            String announced = status == null ? "" : status.attributes().getOrDefault(VERIFIED, "");
+            if (announced.matches("\\d{1,18}")) {
+                verified(Long.parseLong(announced));
+            }
+        }
+        return Optional.of(verifiedMillis.get()).filter(millis -> millis > 0).map(Instant::ofEpochMilli);
+    }
+
+    void verified(long millis) {
+        verifiedMillis.accumulateAndGet(millis, Math::max);
     }
 
     void caughtUp(long nanos) {

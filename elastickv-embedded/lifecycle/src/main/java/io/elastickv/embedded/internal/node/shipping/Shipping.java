@@ -7,6 +7,9 @@ import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.ReplicaReport;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Survey;
+import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
+import io.elastickv.embedded.internal.node.shipping.stored.IoTasks;
+import io.elastickv.embedded.internal.node.shipping.stored.LogVerifier;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.io.IOException;
@@ -15,10 +18,13 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs a {@link LogShipper} while this node leads the catalog, or while a flush is pending. Thread-safe. */
 public final class Shipping {
@@ -31,13 +37,20 @@ public final class Shipping {
     private static final int MAX_THREADS = 4;
     private static final long SURVEY_MILLIS = 2_000;
 
+    /** How long a stop waits for a smaller base, and for the check of the log. */
+    private static final long OPTIONAL_NANOS = 5_000_000_000L;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Shipping.class);
+
     private final NodeContext context;
     private final Environment environment;
     private final LogSource source;
-    private final LogOwner owner;
-    private final Executor jobs;
-    private final Queue<CompletableFuture<Boolean>> flushes = new ConcurrentLinkedQueue<>();
+    private final ShippingTask task;
+    private final Queue<CompletableFuture<Boolean>> flushes;
     private volatile @Nullable LogShipper current;
+
+    /** Keeps the shipper and its unfinished base alive between the flushes of a stop. */
+    private volatile boolean finishing;
 
     @GuardedBy("this")
     private int threads;
@@ -46,8 +59,8 @@ public final class Shipping {
         this.context = context;
         this.environment = context.config().environment();
         this.source = source;
-        this.owner = owner;
-        this.jobs = jobs;
+        this.task = new ShippingTask(context, source, owner, jobs);
+        this.flushes = task.flushes();
     }
 
     /** Starts a shipper if one is needed. Does not block. */
@@ -60,11 +73,11 @@ public final class Shipping {
         if (isWanted()
                 && threads < MAX_THREADS
                 && (running == null || environment.nanoTime() - running.progressNanos() > STALL_NANOS)) {
-            LogShipper next = new LogShipper(context, source, owner, jobs, flushes);
+            LogShipper next = new LogShipper(task);
             current = next;
             source.localShipper = next.offers;
             threads++;
-            if (!Tasks.tryExecute(jobs, () -> run(next), "the log is not shipped because the node is closing")) {
+            if (!Tasks.tryExecute(task.jobs(), () -> run(next), "the log is not shipped because the node is closing")) {
                 ended(next);
             }
         }
@@ -89,7 +102,8 @@ public final class Shipping {
     private boolean isWanted() {
         ShardHost catalog = context.hosts().get(Catalog.GROUP);
         // A founder ships nothing before it has all its data.
-        return !flushes.isEmpty()
+        return finishing
+                || !flushes.isEmpty()
                 || (catalog != null
                         && catalog.group().shipping().isLeading()
                         && (current != null || !context.router().isHeld()));
@@ -112,6 +126,58 @@ public final class Shipping {
         } finally {
             flushes.remove(flushed);
         }
+    }
+
+    /** Flushes, checks and if necessary repairs a log that is about to become the only copy of the data. Blocks. */
+    public boolean finish(Duration timeout) {
+        long deadline = environment.nanoTime() + timeout.toNanos();
+        long optionalNanos = Math.min(OPTIONAL_NANOS, timeout.toNanos() / 4);
+        finishing = true;
+        try {
+            task.compacts().set(true);
+            boolean flushed = flush(Duration.ofNanos(optionalNanos));
+            task.compacts().set(false);
+            while (!flushed || !passesCheck(Math.min(optionalNanos, (deadline - environment.nanoTime()) / 2))) {
+                flushed = flush(Duration.ofNanos(Math.max(1, deadline - environment.nanoTime())));
+                if (!flushed) {
+                    return false;
+                }
+            }
+            return true;
+        } finally {
+            finishing = false;
+        }
+    }
+
+    private boolean passesCheck(long nanos) {
+        try {
+            return environment.get(
+                    IoTasks.start(
+                            task.jobs(),
+                            () -> LogVerifier.atStop(task.place(), environment, task.jobs(), ShippingTask.SMALL_BYTES)),
+                    Math.max(1, nanos));
+        } catch (ExecutionException | TimeoutException e) {
+            if (e.getCause() instanceof DamagedLogException damage) {
+                task.damage().set(damage);
+                return false;
+            }
+            // Failing the stop would make the next instance report a loss, although no damage is known.
+            LOG.warn(
+                    "node {} stops without a complete check of the log: {}. Run 'elastickv verify-saved'",
+                    context.config().name(),
+                    e.getCause() == null
+                            ? "the meeting place is too slow"
+                            : e.getCause().toString());
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Returns for how long the log keeps a state after that state was superseded. */
+    public long retentionMillis() {
+        return task.retention().millis();
     }
 
     /** Returns whether every group has a reachable replica with all the group's shipped entries. Blocks. */

@@ -172,6 +172,11 @@ final class Standings {
                 });
     }
 
+    /** Returns whether any leader commits only shipped entries. */
+    boolean anyWaits() {
+        return groups().stream().map(this::lead).anyMatch(Lead::waits);
+    }
+
     /** Returns the approximate size that a new base would have. */
     long liveBytes() {
         return leaders.values().stream().mapToLong(ReplicaReport::liveBytes).sum();

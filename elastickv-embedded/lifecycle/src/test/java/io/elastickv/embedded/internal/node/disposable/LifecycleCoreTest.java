@@ -38,8 +38,8 @@ class LifecycleCoreTest {
             throw new AssertionError("the core uses the meeting place");
         });
         Duration minute = Duration.ofMinutes(1);
-        NodeConfig.Deployment settings =
-                new NodeConfig.Deployment(true, place, minute, 2, WaitMode.NEVER, acceptsLoss, minute, false, null);
+        NodeConfig.Deployment settings = new NodeConfig.Deployment(
+                true, place, minute, 2, null, WaitMode.NEVER, acceptsLoss, minute, false, null);
         return new LifecycleCore(SELF.name(), settings, rollCall, 0);
     }
 

@@ -193,6 +193,7 @@ public record NodeConfig(
      *
      * @param disposable whether the node's name and data directory end with its process
      * @param meetingPlace where the nodes find each other and keep their log, or null
+     * @param retention how long every moment can be restored, or null to derive that time from the two settings before
      * @param acceptsLoss whether the cluster continues after a loss of data without an operator
      * @param handOverTimeout how long closing the node may wait for the hand-over
      * @param closesOnShutdown whether a shutdown hook closes the node
@@ -204,6 +205,7 @@ public record NodeConfig(
             @Nullable MeetingStore meetingPlace,
             Duration backupInterval,
             int retainedBackups,
+            @Nullable Duration retention,
             WaitMode waitMode,
             boolean acceptsLoss,
             Duration handOverTimeout,
@@ -212,7 +214,16 @@ public record NodeConfig(
 
         /** The settings of a node that keeps its data directory and has no meeting place. */
         public static final Deployment DEFAULT = new Deployment(
-                false, null, Duration.ofMinutes(15), 4, WaitMode.NEVER, false, Duration.ofSeconds(25), false, null);
+                false,
+                null,
+                Duration.ofMinutes(15),
+                4,
+                null,
+                WaitMode.NEVER,
+                false,
+                Duration.ofSeconds(25),
+                false,
+                null);
     }
 
     /** The default number of shards of a new cluster. */

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotStream extends InputStream {
     private static final int CHUNK_BYTES = 512 << 10;
+    private static final int VERIFIED_BYTES = 64 << 10;
     private static final long CALL_NANOS = 10_000_000_000L;
 
     private final Environment environment;
@@ -74,11 +75,7 @@ public final class SnapshotStream extends InputStream {
      */
     public static CheckpointManifest store(InputStream stream, CheckpointDirectory directory) throws IOException {
 
-        int manifestBytes = next(stream, Integer.BYTES).getInt();
-        if (manifestBytes < 0 || manifestBytes > CheckpointManifest.MAX_BYTES) {
-            throw new MalformedCheckpointException(0, "the length of the manifest is invalid");
-        }
-        StagedCheckpoint staged = directory.stage(next(stream, manifestBytes).array());
+        StagedCheckpoint staged = directory.stage(manifestOf(stream));
         try {
             for (StagedCheckpoint.Piece piece = staged.nextMissing();
                     piece != null;
@@ -90,6 +87,31 @@ public final class SnapshotStream extends InputStream {
         } finally {
             staged.abandon();
         }
+    }
+
+    /**
+     * Reads a stream of this format, and compares all its checksums.
+     *
+     * @throws MalformedCheckpointException if the stream is damaged
+     */
+    public static void verify(InputStream stream) throws IOException {
+        for (CheckpointFile part : CheckpointManifest.decode(manifestOf(stream)).files()) {
+            CRC32C found = new CRC32C();
+            for (long left = part.length(); left > 0; left -= VERIFIED_BYTES) {
+                found.update(next(stream, (int) Math.min(left, VERIFIED_BYTES)));
+            }
+            if ((int) found.getValue() != part.crc32c()) {
+                throw new MalformedCheckpointException(0, "a file has a wrong checksum");
+            }
+        }
+    }
+
+    private static byte[] manifestOf(InputStream stream) throws IOException {
+        int manifestBytes = next(stream, Integer.BYTES).getInt();
+        if (manifestBytes < 0 || manifestBytes > CheckpointManifest.MAX_BYTES) {
+            throw new MalformedCheckpointException(0, "the length of the manifest is invalid");
+        }
+        return next(stream, manifestBytes).array();
     }
 
     private static ByteBuffer next(InputStream stream, int count) throws IOException {

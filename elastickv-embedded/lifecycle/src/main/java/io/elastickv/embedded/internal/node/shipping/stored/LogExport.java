@@ -3,6 +3,8 @@ package io.elastickv.embedded.internal.node.shipping.stored;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.embedded.internal.backup.OfflineExport;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.files.FileTrees;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotStream;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shared.MeetingStore;
@@ -11,8 +13,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Turns the states of the shipped log into backup files, without writing to the meeting place. An export first
@@ -20,6 +28,19 @@ import java.util.concurrent.ExecutorService;
  * methods block.
  */
 public final class LogExport {
+    private static final Logger LOG = LoggerFactory.getLogger(LogExport.class);
+
+    /** The last cut between two states that is not later than {@code untilMillis}. Both states have the same base. */
+    public record Moment(RestorePoint first, RestorePoint last, long untilMillis) {
+        /** Returns the moment of a known state. */
+        public static Moment of(RestorePoint point) {
+            return new Moment(point, point, Long.MAX_VALUE);
+        }
+    }
+
+    /** A time in which every moment can be exported. */
+    public record Span(long fromMillis, long untilMillis) {}
+
     private final ShippedLog log;
 
     private LogExport(ShippedLog log) {
@@ -28,14 +49,47 @@ public final class LogExport {
 
     /** Reads the log, including every batch that was stored before this call. */
     public static LogExport open(MeetingStore place) throws IOException {
-        ShippedLog log = ShippedLog.read(place);
+        ShippedLog log = ShippedLog.read(place, Environment.SYSTEM);
         // After a new head, the writer overwrites the tail records. The segments of that head have their batches.
-        LogHead later = LogHead.parse(place.read(LogHead.NAME).orElse(null));
-        return new LogExport(later.tag().equals(log.head.tag()) ? log : new ShippedLog(place, later));
+        ShippedLog later = ShippedLog.withHead(place, place.read(LogHead.NAME).orElse(null));
+        if (later.lacksHead && later.points().isEmpty()) {
+            throw later.damage().orElseThrow();
+        }
+        return new LogExport(later.head.tag().equals(log.head.tag()) ? log : later);
     }
 
     public ShippedLog log() {
         return log;
+    }
+
+    /** Returns the times without a gap or known damage, with the oldest first. */
+    public List<Span> spans() {
+        List<Span> spans = new ArrayList<>();
+        boolean continues = false;
+        for (LogPeriod period : log.head.history.periods()) {
+            boolean readable = log.head.history.isReadable(period.last());
+            if (readable) {
+                long from = continues
+                        ? spans.remove(spans.size() - 1).fromMillis
+                        : period.first().millis();
+                spans.add(new Span(from, period.last().millis()));
+            }
+            continues = readable && period.continued();
+        }
+        return spans;
+    }
+
+    /** Returns the state that the cluster had at a time, if the log covers that time. */
+    public Optional<Moment> at(long millis) {
+        return log.head.history.periods().stream()
+                .filter(period -> period.first().millis() <= millis && millis <= period.untilMillis())
+                .reduce((older, newer) -> newer)
+                .map(period -> new Moment(period.first(), period.last(), millis));
+    }
+
+    /** Returns whether the log still keeps the streams of a moment that was found in an earlier head. */
+    public boolean keeps(Moment moment) {
+        return log.streams().containsAll(log.head.streamsOf(moment.last));
     }
 
     /** Estimates the size of a state's base and batches. The head has no sizes of single segments. */
@@ -56,7 +110,24 @@ public final class LogExport {
      *
      * @param scratch an empty directory, which the caller deletes afterwards
      */
-    public BackupInfo write(RestorePoint point, Path target, Path scratch) throws IOException {
+    public BackupInfo write(Moment moment, Path target, Path scratch) throws IOException {
+        Iterator<RestorePoint> ways = log.head.history.waysTo(moment.last).iterator();
+        while (true) {
+            Path files = Files.createDirectory(scratch.resolve("attempt"));
+            try {
+                return write(moment, ways.next(), target, files);
+            } catch (DamagedLogException e) {
+                StreamName name = StreamName.parse(e.part());
+                if (!ways.hasNext() || name == null || name.isSegment()) {
+                    throw e;
+                }
+                LOG.warn("{}. The export uses an earlier base", e.getMessage());
+                FileTrees.delete(files);
+            }
+        }
+    }
+
+    private BackupInfo write(Moment moment, RestorePoint point, Path target, Path scratch) throws IOException {
         RestorePoint.Base base = point.base();
         List<Integer> shards = base.streams().keySet().stream()
                 .filter(group -> group != Catalog.GROUP)
@@ -65,23 +136,28 @@ public final class LogExport {
         try (ExportStorage storage = new ExportStorage();
                 LogReplay replay = new LogReplay(Environment.SYSTEM, readers, scratch.resolve("checkpoint"), storage);
                 OfflineExport export = new OfflineExport(scratch.resolve("spool"))) {
+            Downloads downloads = new Downloads(log.place, Environment.SYSTEM, Downloads.BRIEF, () -> true);
             for (int shard : shards) {
-                try (InputStream data = log.place.readStream(base.streamOf(shard))) {
-                    Files.copy(data, snapshotOf(shard, scratch));
-                }
+                downloads.read(base.streamOf(shard), data -> copySnapshot(data, snapshotOf(shard, scratch)));
             }
-            replay.readItems(log, point, new RunFiles(scratch)::add);
+            RunFiles runs = new RunFiles(scratch, moment.first.millis());
+            LogBatches batches = new LogBatches(log, point, downloads, readers);
+            while (batches.hasNext() && !runs.hasEnded) {
+                // The snapshots need all batches up to the first state, even if a clock was set back.
+                long until = batches.nextSegment() < moment.first.endSegment() ? Long.MAX_VALUE : moment.untilMillis;
+                runs.add(batches.next(), until);
+            }
             for (int shard : shards) {
                 try {
-                    addWithDescendants(base, shard, scratch, replay, export);
+                    addWithDescendants(base, shard, scratch, runs, replay, export);
                 } catch (ExportStorage.HeapFullException e) {
                     replay.shards().forEach(replay::drop);
                     storage.switchToDisk(scratch.resolve("disk"), e);
-                    addWithDescendants(base, shard, scratch, replay, export);
+                    addWithDescendants(base, shard, scratch, runs, replay, export);
                 }
                 Files.delete(snapshotOf(shard, scratch));
             }
-            return export.write(target, log.cluster(), point.millis());
+            return export.write(target, log.cluster(), runs.hasEnded ? runs.millis : point.millis());
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         } finally {
@@ -89,14 +165,23 @@ public final class LogExport {
         }
     }
 
+    private static Path copySnapshot(InputStream data, Path file) throws IOException {
+        Files.copy(data, file, StandardCopyOption.REPLACE_EXISTING);
+        try (InputStream copy = Files.newInputStream(file)) {
+            SnapshotStream.verify(copy);
+        }
+        return file;
+    }
+
     private static void addWithDescendants(
-            RestorePoint.Base base, int root, Path scratch, LogReplay replay, OfflineExport export) throws IOException {
+            RestorePoint.Base base, int root, Path scratch, RunFiles runs, LogReplay replay, OfflineExport export)
+            throws IOException {
         replay.loadSnapshot(Files.newInputStream(snapshotOf(root, scratch)), base.streamOf(root), root);
         while (!replay.shards().isEmpty()) {
             ShardStateMachine shard = replay.shards().get(0);
             // A descendant that has its own snapshot is replayed from that snapshot.
             if (shard.shardId() == root || !base.streams().containsKey(shard.shardId())) {
-                new RunFiles(scratch).read(shard.shardId(), replay::applyItems);
+                runs.read(shard.shardId(), replay::applyItems);
                 export.add(shard);
             }
             replay.drop(shard);

@@ -4,18 +4,28 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.shared.MeetingStore;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The head record, which names the streams of the shipped log. Not thread-safe. */
 final class LogHead implements Writable {
     static final String NAME = "log";
+
+    /** The record that holds a recent head, so that the states do not all depend on one record. */
+    static final String COPY = "log-copy";
 
     /** The start of the names of all streams of the log. The writer's ID follows. */
     static final String STREAM_PREFIX = "log-";
@@ -54,18 +64,62 @@ final class LogHead implements Writable {
 
     long retainedMillis;
 
+    /** Whether the head has the second format, which stores the {@link #history}. */
+    boolean hasHistory;
+
+    final LogHistory history = new LogHistory(this);
+
     /** Returns the word by which a tail record says that it follows this head. */
     String tag() {
         return writer + "." + revision;
     }
 
-    /** Returns the retained states, followed by the present state if it has a base. */
+    /** Returns the present state if it has a base. */
+    Optional<RestorePoint> present() {
+        return Optional.ofNullable(base).map(found -> new RestorePoint(found, nextSegment, millis));
+    }
+
+    /** Returns the retained states, followed by the present state. */
+    List<RestorePoint> listed() {
+        return Stream.concat(retained.stream(), present().stream()).toList();
+    }
+
+    /** Returns the states to offer, with the oldest first. If possible, two of them have different bases. */
     List<RestorePoint> points() {
         List<RestorePoint> points = new ArrayList<>(retained);
-        if (base != null) {
-            points.add(new RestorePoint(base, nextSegment, millis));
+        points.removeIf(point -> !history.isReadable(point));
+        if (points.stream().allMatch(point -> point.base().equals(base))) {
+            history.spareState().ifPresent(spare -> points.add(0, spare));
         }
+        present().ifPresent(points::add);
         return points;
+    }
+
+    /** Returns all known states, including damaged ones, with the present state first. */
+    List<RestorePoint> kept() {
+        List<RestorePoint> points = new ArrayList<>(retained);
+        history.spareState().ifPresent(points::add);
+        history.periods().forEach(period -> points.addAll(List.of(period.first(), period.last())));
+        Collections.reverse(points);
+        return points;
+    }
+
+    /** Returns the streams of the states without known damage, beginning with those of the present state. */
+    Set<String> readableStreams() {
+        Set<String> names = new LinkedHashSet<>();
+        kept().stream().filter(history::isReadable).forEach(point -> names.addAll(streamsOf(point)));
+        return names;
+    }
+
+    /** Forgets the writers of the segments that no state needs. */
+    void trimWriters() {
+        long first = kept().stream()
+                .mapToLong(point -> point.base().firstSegment())
+                .min()
+                .orElse(0);
+        segmentWriters
+                .headMap(Objects.requireNonNullElse(segmentWriters.floorKey(first), 0L))
+                .clear();
     }
 
     String segmentName(long number) {
@@ -111,12 +165,25 @@ final class LogHead implements Writable {
         out.putLong(retainedMillis)
                 .putVarint(retained.size())
                 .putBoolean(base != null)
-                .putEach(points(), out::put);
+                .putEach(listed(), out::put);
+        if (hasHistory) {
+            out.put(history);
+        }
+    }
+
+    /** Returns the text for the record {@link #NAME} or {@link #COPY}. */
+    String toText(String name) {
+        return LogItems.toText(name, hasHistory ? LogItems.HISTORY_VERSION : LogItems.VERSION, this);
+    }
+
+    /** Reads the head without its tail. Blocks. */
+    static LogHead fetch(MeetingStore place) throws IOException {
+        return parse(NAME, place.read(NAME).orElse(null));
     }
 
     /** Parses the record. A missing record stands for an empty log. */
-    static LogHead parse(MeetingStore.@Nullable Entry entry) throws DamagedLogException {
-        return entry == null ? new LogHead() : LogItems.fromText(NAME, entry.text(), LogHead::read);
+    static LogHead parse(String name, MeetingStore.@Nullable Entry entry) throws DamagedLogException {
+        return entry == null ? new LogHead() : LogItems.fromText(name, entry.text(), LogHead::read);
     }
 
     private static LogHead read(ByteReader in) {
@@ -138,6 +205,12 @@ final class LogHead implements Writable {
         boolean hasBase = in.getBoolean();
         head.retained.addAll(in.getList(older, () -> RestorePoint.read(in)));
         head.base = hasBase ? RestorePoint.read(in).base() : null;
+        head.hasHistory = in.hasRemaining();
+        if (head.hasHistory) {
+            head.history.read(in);
+        } else {
+            head.history.infer();
+        }
         return head;
     }
 }

@@ -4,6 +4,9 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -12,10 +15,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 
 /** Encodes the contents of segments and tail records. A batch is any number of runs, followed by one cut. */
 public final class LogItems {
-    private static final int VERSION = 1;
+    static final int VERSION = 1;
+
+    /** The version of a head that has a {@link LogHistory}. */
+    static final int HISTORY_VERSION = 2;
+
     private static final int RUN = 1;
     private static final int CUT = 2;
     private static final String TEXT_START = "elastickv-log ";
@@ -66,8 +74,8 @@ public final class LogItems {
     }
 
     /** Adds the format version and a checksum. The checksum also covers the name of the record or stream. */
-    static byte[] wrap(String name, Writable content) {
-        byte[] bytes = ByteWriter.encode(out -> out.putInt(0).putByte(VERSION).put(content));
+    static byte[] wrap(String name, int version, Writable content) {
+        byte[] bytes = ByteWriter.encode(out -> out.putInt(0).putByte(version).put(content));
         ByteBuffer.wrap(bytes).putInt(checksum(name, bytes));
         return bytes;
     }
@@ -75,25 +83,43 @@ public final class LogItems {
     static <T> T unwrap(String name, byte[] bytes, Function<ByteReader, T> content) throws DamagedLogException {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         if (bytes.length < Integer.BYTES || buffer.getInt() != checksum(name, bytes)) {
-            throw new DamagedLogException(name + " has a wrong checksum", null);
+            throw new DamagedLogException(name, "has a wrong checksum", null);
         }
         try {
-            return ByteReader.decode(name, buffer, in -> content.apply(in.expectVersion(VERSION)));
+            return ByteReader.decode(name, buffer, in -> {
+                in.getVersion(VERSION, HISTORY_VERSION);
+                return content.apply(in);
+            });
         } catch (MalformedMessageException e) {
             throw new DamagedLogException(String.valueOf(e.getMessage()), e);
         }
     }
 
-    private static int checksum(String name, byte[] bytes) {
+    /** Compares the checksum of a segment without holding the segment in memory. */
+    static void verify(String name, InputStream data) throws IOException {
+        byte[] stated = data.readNBytes(Integer.BYTES);
+        CRC32C crc = checksumOf(name);
+        if (new CheckedInputStream(data, crc).transferTo(OutputStream.nullOutputStream()) == 0
+                || ByteBuffer.wrap(stated).getInt() != (int) crc.getValue()) {
+            throw new DamagedLogException(name, "has a wrong checksum", null);
+        }
+    }
+
+    private static CRC32C checksumOf(String name) {
         CRC32C crc = new CRC32C();
         crc.update(name.getBytes(StandardCharsets.US_ASCII));
+        return crc;
+    }
+
+    private static int checksum(String name, byte[] bytes) {
+        CRC32C crc = checksumOf(name);
         crc.update(bytes, Integer.BYTES, bytes.length - Integer.BYTES);
         return (int) crc.getValue();
     }
 
     /** Like {@link #wrap}, for a record. */
-    static String toText(String name, Writable content) {
-        return TEXT_START + Base64.getEncoder().encodeToString(wrap(name, content));
+    static String toText(String name, int version, Writable content) {
+        return TEXT_START + Base64.getEncoder().encodeToString(wrap(name, version, content));
     }
 
     static <T> T fromText(String name, String text, Function<ByteReader, T> content) throws DamagedLogException {
@@ -104,7 +130,7 @@ public final class LogItems {
                             .decode(text.substring(text.indexOf(' ') + 1).strip()),
                     content);
         } catch (IllegalArgumentException e) {
-            throw new DamagedLogException(name + " is not Base64", e);
+            throw new DamagedLogException(name, "is not Base64", e);
         }
     }
 }

@@ -12,4 +12,9 @@ package io.elastickv.embedded.internal.node.shipping.stored;
 public record LogLimits(int tailRecords, int tailBytes, int segmentBytes, int streamBytes, long logBytes) {
     public static final LogLimits DEFAULT =
             new LogLimits(ShippedLog.TAIL_RECORDS, 16 << 10, 1 << 20, 64 << 10, 32L << 20);
+
+    /** Returns the limits for batches that nobody waits for. A writer's first use of a tail record costs requests. */
+    LogLimits forDeferred() {
+        return new LogLimits(Math.max(1, tailRecords / 4), 8 * tailBytes, segmentBytes, streamBytes, logBytes);
+    }
 }

@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.node.checkpoint.SnapshotStream;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
-import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
@@ -21,26 +20,17 @@ import java.io.InputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The state machines that result from a base and the entries after it. Not thread-safe. */
 public final class LogReplay implements AutoCloseable {
-    /** The number of segments that are fetched at once. A segment can be as large as the largest command. */
-    private static final int READ_AHEAD =
-            (int) Math.max(1, Math.min(8, Runtime.getRuntime().maxMemory() >> 27));
 
     /** Where the states are built. */
     public interface Host {
@@ -49,17 +39,32 @@ public final class LogReplay implements AutoCloseable {
 
         /** Is called before more data is loaded, and ends the replay by throwing an exception. */
         void checkRoom(long entries, long bytes) throws IOException;
+
+        /** Returns whether a failed download should be repeated. Is called on any thread. */
+        default boolean isWanted() {
+            return true;
+        }
+
+        /** Receives each state that the replay passes at the end of a segment. */
+        default void onReached(RestorePoint point) {}
     }
 
     interface ItemSink {
         void accept(byte[] items) throws IOException;
     }
 
+    private record Stored(CheckpointDirectory directory, CheckpointManifest manifest) {}
+
     private final Environment environment;
     private final Executor readers;
     private final Path scratch;
     private final Host host;
     private final SortedMap<Integer, ShardStateMachine> machines = new TreeMap<>();
+
+    /** The time of the last item if that item was a cut. */
+    private @Nullable Long cutMillis;
+
+    private volatile boolean closed;
 
     /**
      * Creates an empty replay.
@@ -79,39 +84,39 @@ public final class LogReplay implements AutoCloseable {
      * @throws DamagedLogException if the state cannot be restored
      */
     public void load(ShippedLog log, RestorePoint point) throws IOException {
-        Set<String> missing = new TreeSet<>(log.head.streamsOf(point));
-        log.place.streams().forEach(missing::remove);
-        if (!missing.isEmpty()) {
-            throw new DamagedLogException("the stream " + missing.iterator().next() + " is missing", null);
-        }
+        Downloads downloads =
+                new Downloads(log.place, environment, Downloads.PATIENT, () -> !closed && host.isWanted());
         for (int group : point.base().streams().keySet()) {
             String stream = point.base().streamOf(group);
-            loadSnapshot(log.place.readStream(stream), stream, group);
+            load(stream, group, () -> downloads.read(stream, data -> store(data, group)));
         }
-        readItems(log, point, this::applyItems);
-        dropSuperseded();
-    }
-
-    /** Passes on the contents of each segment and tail record that follows the point's base. */
-    void readItems(ShippedLog log, RestorePoint point, ItemSink sink) throws IOException {
-        List<String> segments = log.head.segmentNames(point.base().firstSegment(), point.endSegment());
-        Queue<CompletableFuture<byte[]>> fetched = new ArrayDeque<>();
-        for (int i = 0; i < segments.size(); i++) {
-            while (fetched.size() < Math.min(READ_AHEAD, segments.size() - i)) {
-                fetched.add(fetch(log.place, segments.get(i + fetched.size())));
+        LogBatches batches = new LogBatches(log, point, downloads, readers);
+        while (batches.hasNext()) {
+            applyItems(batches.next());
+            if (cutMillis != null && batches.nextSegment() < point.endSegment()) {
+                host.onReached(new RestorePoint(point.base(), batches.nextSegment(), cutMillis));
             }
-            sink.accept(LogItems.unwrap(segments.get(i), await(fetched.remove()), ByteReader::getRest));
         }
-        for (byte[] batch : log.endsAt(point) ? log.tail : List.<byte[]>of()) {
-            sink.accept(batch);
-        }
+        dropSuperseded();
     }
 
     /** Loads the snapshot of a group, and closes {@code data}. */
     void loadSnapshot(InputStream data, String stream, int group) throws IOException {
         try (data) {
-            CheckpointDirectory directory = CheckpointDirectory.open(NodeFiles.system(), scratch, group);
-            CheckpointManifest manifest = SnapshotStream.store(data, directory);
+            load(stream, group, () -> store(data, group));
+        }
+    }
+
+    private Stored store(InputStream data, int group) throws IOException {
+        FileTrees.delete(scratch);
+        CheckpointDirectory directory = CheckpointDirectory.open(NodeFiles.system(), scratch, group);
+        return new Stored(directory, SnapshotStream.store(data, directory));
+    }
+
+    private void load(String stream, int group, IoTasks.Task<Stored> download) throws IOException {
+        try {
+            Stored stored = download.run();
+            CheckpointManifest manifest = stored.manifest;
             host.checkRoom(manifest.keys(), manifest.totalBytes());
             ShardStateMachine machine = host.newMachine(group);
             machines.put(group, machine);
@@ -122,31 +127,11 @@ public final class LogReplay implements AutoCloseable {
                     child.close();
                 }
             });
-            machine.install(machine.load(directory, manifest), Runnable::run);
+            machine.install(machine.load(stored.directory, manifest), Runnable::run);
         } catch (CheckpointDamagedException | MalformedCheckpointException e) {
-            throw new DamagedLogException("the stream " + stream + " is corrupt", e);
+            throw new DamagedLogException(stream, "is corrupt", e);
         } finally {
             FileTrees.delete(scratch);
-        }
-    }
-
-    private CompletableFuture<byte[]> fetch(MeetingStore place, String name) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try (InputStream data = place.readStream(name)) {
-                        return data.readAllBytes();
-                    } catch (IOException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                readers);
-    }
-
-    private byte[] await(CompletableFuture<byte[]> segment) throws IOException {
-        try {
-            return environment.join(segment);
-        } catch (CompletionException e) {
-            throw new IOException("a segment cannot be read: " + e.getCause(), e);
         }
     }
 
@@ -155,7 +140,13 @@ public final class LogReplay implements AutoCloseable {
         try {
             LogItems.read(ByteReader.from(ByteBuffer.wrap(items)), new LogItems.Visitor() {
                 @Override
+                public void cut(long millis, Map<Integer, Position> changed, List<Integer> ended) {
+                    cutMillis = millis;
+                }
+
+                @Override
                 public void run(int group, long firstIndex, List<byte[]> commands) {
+                    cutMillis = null;
                     ShardStateMachine machine = machines.get(group);
                     // A group that is missing was merged away before the base was complete.
                     if (machine != null) {
@@ -248,6 +239,7 @@ public final class LogReplay implements AutoCloseable {
 
     @Override
     public void close() {
+        closed = true;
         take().values().forEach(ShardStateMachine::close);
     }
 }

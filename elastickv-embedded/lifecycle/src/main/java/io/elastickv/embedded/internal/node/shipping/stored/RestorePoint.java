@@ -33,6 +33,11 @@ public record RestorePoint(Base base, long endSegment, long millis) implements W
         }
     }
 
+    /** Returns the same state, restored from another base. */
+    RestorePoint from(Base other) {
+        return new RestorePoint(other, endSegment, millis);
+    }
+
     @Override
     public void writeTo(ByteWriter out) {
         out.putUtf8(base.name).putVarint(base.streams.size());

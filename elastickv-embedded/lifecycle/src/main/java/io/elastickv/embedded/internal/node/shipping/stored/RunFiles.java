@@ -18,21 +18,69 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Sorts the runs of the log into one temporary file per group, so that a group can be replayed alone. */
-record RunFiles(Path directory) {
-    /** Appends the runs among some items. Each file gets a length, followed by the runs of its group. */
-    void add(byte[] items) throws IOException {
-        Map<Integer, List<Writable>> runs = new TreeMap<>();
-        LogItems.Visitor sorter = new LogItems.Visitor() {
-            @Override
-            public void run(int group, long firstIndex, List<byte[]> commands) {
-                runs.computeIfAbsent(group, first -> new ArrayList<>()).add(LogItems.run(group, firstIndex, commands));
-            }
-        };
+final class RunFiles implements LogItems.Visitor {
+    private final Path directory;
+
+    /** The runs of the present items, up to and after their last accepted cut. */
+    private final Map<Integer, List<Writable>> accepted = new TreeMap<>();
+
+    private final Map<Integer, List<Writable>> open = new TreeMap<>();
+
+    /** The length of each file, in all and up to the last accepted cut. */
+    private final Map<Integer, Long> lengths = new TreeMap<>();
+
+    private final Map<Integer, Long> acceptedLengths = new TreeMap<>();
+
+    private long untilMillis;
+    private boolean hasCut;
+
+    /** The time of the last accepted cut. */
+    long millis;
+
+    /** Whether a cut was too late, so that all further items are ignored. */
+    boolean hasEnded;
+
+    /** Creates empty files for the items after a state of the time {@code millis}. */
+    RunFiles(Path directory, long millis) {
+        this.directory = directory;
+        this.millis = millis;
+    }
+
+    /** Appends the runs among some items, up to the last cut that is not later than {@code until}. */
+    void add(byte[] items, long until) throws IOException {
+        untilMillis = until;
+        hasCut = false;
         try {
-            LogItems.read(ByteReader.from(ByteBuffer.wrap(items)), sorter);
+            LogItems.read(ByteReader.from(ByteBuffer.wrap(items)), this);
         } catch (MalformedMessageException | BufferUnderflowException e) {
             throw new DamagedLogException("a batch is malformed", e);
         }
+        if (hasCut) {
+            write(accepted);
+            acceptedLengths.putAll(lengths);
+        }
+        write(open);
+    }
+
+    @Override
+    public void run(int group, long firstIndex, List<byte[]> commands) {
+        open.computeIfAbsent(group, first -> new ArrayList<>()).add(LogItems.run(group, firstIndex, commands));
+    }
+
+    @Override
+    public void cut(long cutMillis, Map<Integer, Position> changed, List<Integer> ended) {
+        hasEnded |= cutMillis > untilMillis;
+        if (!hasEnded) {
+            open.forEach((group, runs) ->
+                    accepted.computeIfAbsent(group, first -> new ArrayList<>()).addAll(runs));
+            open.clear();
+            hasCut = true;
+            millis = cutMillis;
+        }
+    }
+
+    /** Moves runs to their files. Each file gets a length, followed by the runs of its group. */
+    private void write(Map<Integer, List<Writable>> runs) throws IOException {
         for (Map.Entry<Integer, List<Writable>> group : runs.entrySet()) {
             Writable content = out -> out.putEach(group.getValue(), out::put);
             int length = ByteWriter.sizeOf(content);
@@ -41,17 +89,18 @@ record RunFiles(Path directory) {
                     ByteWriter.encode(out -> out.putInt(length).put(content)),
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
+            lengths.merge(group.getKey(), (long) Integer.BYTES + length, Long::sum);
         }
+        runs.clear();
     }
 
     /** Passes on the runs of a group, in their order. */
     void read(int group, LogReplay.ItemSink sink) throws IOException {
-        Path file = fileOf(group);
-        if (Files.notExists(file)) {
+        long left = (hasEnded ? acceptedLengths : lengths).getOrDefault(group, 0L);
+        if (left == 0) {
             return;
         }
-        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
-            long left = Files.size(file);
+        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(fileOf(group))))) {
             while (left > 0) {
                 byte[] items = new byte[in.readInt()];
                 in.readFully(items);

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /** Writes the segments of a large batch concurrently, because one stream rarely fills a connection. Not thread-safe. */
@@ -15,30 +14,39 @@ final class SegmentUploads {
     private static final int MAX_UPLOADS = 3;
     private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
+    /** The largest segment in a meeting place that bills requests. */
+    private static final long LARGE_BYTES = Math.min(16 << 20, 2 * MAX_BYTES);
+
+    /** The time that the upload of such a segment may take. No cut is made meanwhile. */
+    private static final long LARGE_NANOS = 1_000_000_000L;
+
     private record Upload(CompletableFuture<?> stored, int bytes) {}
 
     private final MeetingStore place;
     private final Environment environment;
     private final Queue<Upload> running = new ArrayDeque<>();
+    private final int usualBytes;
     private long runningBytes;
+
+    /** The size at which a batch continues in another segment. */
+    volatile long segmentBytes;
 
     Executor executor = Runnable::run;
 
-    SegmentUploads(MeetingStore place, Environment environment) {
+    SegmentUploads(MeetingStore place, Environment environment, int usualBytes) {
+        this.usualBytes = usualBytes;
+        this.segmentBytes = usualBytes;
         this.place = place;
         this.environment = environment;
     }
 
     /** Starts to write a segment, and waits only if too many are in progress. */
     void start(String name, byte[] segment) throws IOException {
-        Runnable upload = () -> {
-            try {
-                write(name, segment);
-            } catch (IOException e) {
-                throw new CompletionException(e);
-            }
+        IoTasks.Task<Boolean> upload = () -> {
+            write(name, segment);
+            return true;
         };
-        running.add(new Upload(CompletableFuture.runAsync(upload, executor), segment.length));
+        running.add(new Upload(IoTasks.start(executor, upload), segment.length));
         runningBytes += segment.length;
         while (running.size() > MAX_UPLOADS || runningBytes > MAX_BYTES) {
             awaitOldest();
@@ -47,7 +55,12 @@ final class SegmentUploads {
 
     /** Writes a segment on the calling thread. */
     void write(String name, byte[] segment) throws IOException {
+        long startNanos = environment.nanoTime();
         place.writeStream(name, new ByteArrayInputStream(segment), segment.length);
+        if (place.billsRequests() && segment.length >= usualBytes) {
+            long fitting = segment.length * LARGE_NANOS / Math.max(1, environment.nanoTime() - startNanos);
+            segmentBytes = Math.max(usualBytes, Math.min(LARGE_BYTES, fitting));
+        }
     }
 
     /** Waits until all started segments are stored. */
@@ -60,10 +73,6 @@ final class SegmentUploads {
     private void awaitOldest() throws IOException {
         Upload oldest = running.remove();
         runningBytes -= oldest.bytes;
-        try {
-            environment.join(oldest.stored);
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-        }
+        IoTasks.join(environment, oldest.stored);
     }
 }

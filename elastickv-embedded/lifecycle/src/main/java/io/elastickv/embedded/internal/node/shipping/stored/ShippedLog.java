@@ -9,7 +9,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The stored log as of one read: the head, and the batches in the tail records. Not thread-safe. */
@@ -27,21 +31,53 @@ public final class ShippedLog {
     /** Whether a new writer has ended the tail with a record that has no batch. */
     boolean sealed;
 
+    /** The damage of the head or the tail, because of which the log may end early. */
+    @Nullable
+    DamagedLogException damage;
+
+    /** Whether the head is damaged or missing, so that its copy or an empty head stands in. */
+    boolean lacksHead;
+
     ShippedLog(MeetingStore place, LogHead head) {
         this.place = place;
         this.head = head;
     }
 
-    /** Reads the log without disturbing its writer. Blocks. */
+    /** Reads the log up to the end of its tail, without disturbing its writer. Blocks. */
     public static ShippedLog read(MeetingStore place) throws IOException {
-        return read(place, null);
+        ShippedLog log = withHead(place, place.read(LogHead.NAME).orElse(null));
+        log.readTail(new TailReader(place, null));
+        return log;
     }
 
-    /** Reads the log, with further threads of the environment if one is given and the meeting place is slow. */
-    public static ShippedLog read(MeetingStore place, @Nullable Environment environment) throws IOException {
-        ShippedLog log =
-                new ShippedLog(place, LogHead.parse(place.read(LogHead.NAME).orElse(null)));
-        log.readTail(environment);
+    /** Reads the log, and searches the remaining tail records for batches that follow a lost one. Blocks. */
+    public static ShippedLog read(MeetingStore place, Environment environment) throws IOException {
+        ShippedLog log = withHead(place, place.read(LogHead.NAME).orElse(null));
+        TailReader records = new TailReader(place, environment);
+        log.searchBeyond(log.readTail(records), records);
+        return log;
+    }
+
+    /** Returns the log without its tail. */
+    static ShippedLog withHead(MeetingStore place, MeetingStore.@Nullable Entry entry) throws IOException {
+        DamagedLogException problem;
+        try {
+            if (entry != null || place.read(LogHead.COPY).isEmpty()) {
+                return new ShippedLog(place, LogHead.parse(LogHead.NAME, entry));
+            }
+            problem = new DamagedLogException(LogHead.NAME, "is missing", null);
+        } catch (DamagedLogException e) {
+            problem = e;
+        }
+        LogHead copy = new LogHead();
+        try {
+            copy = LogHead.parse(LogHead.COPY, place.read(LogHead.COPY).orElse(null));
+        } catch (DamagedLogException e) {
+            problem.addSuppressed(e);
+        }
+        ShippedLog log = new ShippedLog(place, copy);
+        log.damage = problem;
+        log.lacksHead = true;
         return log;
     }
 
@@ -50,11 +86,15 @@ public final class ShippedLog {
     }
 
     /** Reads the tail records, and returns the first record that has no batch. */
-    MeetingStore.@Nullable Entry readTail(@Nullable Environment environment) throws IOException {
-        TailReader records = new TailReader(place, environment);
+    MeetingStore.@Nullable Entry readTail(TailReader records) throws IOException {
         while (tail.size() < TAIL_RECORDS) {
             MeetingStore.Entry entry = records.next();
-            byte[] batch = batchIn(entry);
+            byte[] batch = null;
+            try {
+                batch = batchIn(tail.size(), entry);
+            } catch (DamagedLogException e) {
+                damage = Objects.requireNonNullElse(damage, e);
+            }
             if (batch == null || batch.length == 0) {
                 sealed = batch != null;
                 return entry;
@@ -70,20 +110,78 @@ public final class ShippedLog {
         return null;
     }
 
-    /** Returns the batch in the next tail record, or null if that record does not follow the head. */
-    byte @Nullable [] batchIn(MeetingStore.@Nullable Entry entry) {
-        if (entry == null) {
-            return null;
+    private void searchBeyond(MeetingStore.@Nullable Entry end, TailReader records) throws IOException {
+        String name = tailName(tail.size());
+        for (int number = tail.size() + 1; number < TAIL_RECORDS && damage == null && head.revision > 0; number++) {
+            MeetingStore.Entry entry = records.next();
+            if (entry == null && end != null) {
+                return; // The records are created in ascending order.
+            }
+            // A running writer may have continued the tail in the meantime.
+            if (entry != null && (end == null || followsHead(number, entry))) {
+                if (place.read(name).equals(Optional.ofNullable(end))) {
+                    damage = new DamagedLogException(name, "is missing or outdated", null);
+                }
+                return;
+            }
         }
+    }
+
+    private boolean followsHead(int number, MeetingStore.Entry entry) {
         try {
-            Map.Entry<String, byte[]> content =
-                    LogItems.fromText(tailName(tail.size()), entry.text(), in -> Map.entry(in.getUtf8(), in.getRest()));
-            return content.getKey().split(" ", 2)[0].equals(head.tag()) ? content.getValue() : null;
+            return batchIn(number, entry) != null;
         } catch (DamagedLogException e) {
-            // The record may have held acknowledged writes.
-            head.positions.replaceAll((group, one) -> new Position(one.last(), false, one.parent()));
+            return false; // An intact record has already ended the tail.
+        }
+    }
+
+    /** Returns the batch in a tail record, or null if that record does not follow the head. */
+    byte @Nullable [] batchIn(int number, MeetingStore.@Nullable Entry entry) throws DamagedLogException {
+        if (entry == null) {
+            if (head.hasHistory) {
+                throw new DamagedLogException(tailName(number), "is missing", null);
+            }
             return null;
         }
+        Map.Entry<String, byte[]> content = parseTail(number, entry);
+        return content.getKey().split(" ", 2)[0].equals(head.tag()) ? content.getValue() : null;
+    }
+
+    /** Returns the tag and the batch of a tail record. */
+    static Map.Entry<String, byte[]> parseTail(int number, MeetingStore.Entry entry) throws DamagedLogException {
+        return LogItems.fromText(tailName(number), entry.text(), in -> Map.entry(in.getUtf8(), in.getRest()));
+    }
+
+    /** Returns the damage of the head or the tail, because of which the log may lack its last batches. */
+    public Optional<DamagedLogException> damage() {
+        return Optional.ofNullable(damage);
+    }
+
+    /**
+     * Returns the damage that may hide acknowledged writes, or null.
+     *
+     * @param hasStopped whether the cluster's record says that the segments have all writes, which makes the tail
+     *     needless
+     */
+    public @Nullable DamagedLogException shortening(boolean hasStopped) {
+        if (!hasBase()
+                && !head.retained.isEmpty()
+                && !head.history.isReadable(head.retained.get(head.retained.size() - 1))) {
+            return new DamagedLogException("its repair is not finished", null);
+        }
+        return hasStopped && !lacksHead ? null : damage;
+    }
+
+    /** Returns whether a stream of the present state is known to be damaged. */
+    public boolean needsRepair() {
+        return head.present().filter(point -> !head.history.isReadable(point)).isPresent();
+    }
+
+    /** Returns the names of the streams that the log keeps. */
+    public Set<String> streams() {
+        return head.kept().stream()
+                .flatMap(point -> head.streamsOf(point).stream())
+                .collect(Collectors.toSet());
     }
 
     /** Returns the ID of the cluster that has shipped last, or an empty string. */
@@ -108,13 +206,13 @@ public final class ShippedLog {
 
     /** Returns whether the point is the state at the {@link #positions}. */
     public boolean endsAt(RestorePoint point) {
-        return point.base().equals(head.base)
-                && point.endSegment() == head.nextSegment
-                && point.millis() == head.millis;
+        return head.present()
+                .filter(present -> head.history.waysTo(present).contains(point))
+                .isPresent();
     }
 
     /** Returns whether the log has every write that the cluster has acknowledged or shown. */
     public boolean isCompleteFor(String clusterId) {
-        return head.cluster.equals(clusterId) && head.isComplete();
+        return damage == null && head.cluster.equals(clusterId) && head.isComplete();
     }
 }

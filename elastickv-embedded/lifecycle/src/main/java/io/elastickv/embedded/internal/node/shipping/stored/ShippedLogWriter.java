@@ -4,16 +4,18 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Appends to the shipped log. Each change takes effect with one compare-and-set, either of the next tail record or of
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The methods block. After an {@link IOException}, the writer must be opened again. Not thread-safe.
  */
 public final class ShippedLogWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(ShippedLogWriter.class);
 
     /** Decides whether this node may write the log. */
     public interface Authority {
@@ -30,7 +33,7 @@ public final class ShippedLogWriter {
     }
 
     /** The place in the log at which a new base begins, and the start of the names of its streams. */
-    public record BaseStart(String name, long firstSegment, long loggedBytes) {}
+    public record BaseStart(String name, long firstSegment, long loggedBytes, long millis, long liveBytes) {}
 
     private final MeetingStore place;
     private final LogLimits limits;
@@ -39,8 +42,15 @@ public final class ShippedLogWriter {
     private final LogHead head;
     private final String previousWriter;
 
-    /** The tail records as this writer has last written them. */
-    private final MeetingStore.@Nullable Entry[] written = new MeetingStore.Entry[ShippedLog.TAIL_RECORDS];
+    private final TailWriter tail;
+
+    /** The items of the batches that have ended, but are not stored yet. */
+    private final List<byte[]> ended = new ArrayList<>();
+
+    private long endedBytes;
+
+    /** The positions that a reader would find, or null if these are the log's positions. */
+    private @Nullable Map<Integer, Position> storedPositions;
 
     private final List<byte[]> batch = new ArrayList<>();
     private long batchBytes;
@@ -54,6 +64,9 @@ public final class ShippedLogWriter {
     private int verifiedRecords;
     private int bases;
 
+    /** The largest size of the data since the last call of {@link #beginBase}. */
+    private long peakBytes;
+
     /** Whether a verification has failed. */
     private volatile boolean doubted;
 
@@ -63,7 +76,8 @@ public final class ShippedLogWriter {
     private ShippedLogWriter(ShippedLog log, MeetingStore.@Nullable Entry headEntry, Environment environment) {
         this.place = log.place;
         this.limits = environment.adapt(LogLimits.class, LogLimits.DEFAULT);
-        this.uploads = new SegmentUploads(place, environment);
+        this.uploads = new SegmentUploads(place, environment, limits.segmentBytes());
+        this.tail = new TailWriter(log, this::checkHead);
         this.log = log;
         this.head = log.head;
         this.headEntry = headEntry;
@@ -73,7 +87,7 @@ public final class ShippedLogWriter {
     /**
      * Fences all earlier writers, and becomes the writer.
      *
-     * @param replacesDamage whether to start an empty log if the head is damaged
+     * @param replacesDamage whether to continue from the head's copy, or with an empty log, if the head is damaged
      */
     public static ShippedLogWriter open(
             MeetingStore place, Environment environment, Authority authority, boolean replacesDamage)
@@ -82,30 +96,31 @@ public final class ShippedLogWriter {
         // A successor replaces the head after this node has lost its authority. Checking after the read therefore
         // suffices, however long this thread is paused.
         authority.check();
-        LogHead head = new LogHead();
-        try {
-            head = LogHead.parse(entry);
-        } catch (DamagedLogException e) {
-            if (!replacesDamage) {
-                throw e;
-            }
+        ShippedLog log = ShippedLog.withHead(place, entry);
+        if (log.lacksHead && !replacesDamage) {
+            throw log.damage().orElseThrow();
         }
-        ShippedLogWriter writer = new ShippedLogWriter(new ShippedLog(place, head), entry, environment);
-        head.epoch++;
-        String id = head.epoch + "-" + environment.randomHex(6);
-        writer.sealTail(id, environment);
-        head.writer = id;
+        ShippedLogWriter writer = new ShippedLogWriter(log, entry, environment);
+        log.head.epoch++;
+        String id = log.head.epoch + "-" + environment.randomHex(6);
+        writer.tail.seal(log.readTail(new TailReader(place, environment)), id);
+        if (log.damage != null) {
+            LOG.warn(
+                    "{}. The log continues from its batch of {}",
+                    log.damage.getMessage(),
+                    Instant.ofEpochMilli(log.head.millis));
+            // The lost batches may have held acknowledged writes.
+            log.head.positions.replaceAll((group, one) -> new Position(one.last(), false, one.parent()));
+            log.damage = null;
+        }
+        log.head.writer = id;
         writer.writeHead();
         return writer;
     }
 
-    private void sealTail(String id, Environment environment) throws IOException {
-        MeetingStore.Entry free = log.readTail(environment);
-        if (headEntry != null && !log.sealed && log.tail.size() < ShippedLog.TAIL_RECORDS) {
-            checkHead(); // Otherwise, the record could follow a later head.
-            // The ID makes the text unique, although several writers may try to seal this record.
-            writeTail(free, head.tag() + " " + id, new byte[0]);
-        }
+    /** Switches to the second format of the head, which release 0.4.0 cannot read. */
+    public void keepHistory() {
+        head.hasHistory = true;
     }
 
     /** Returns the log, which changes as this writer appends. */
@@ -127,7 +142,7 @@ public final class ShippedLogWriter {
     public void add(byte[] run) throws IOException {
         batch.add(run);
         batchBytes += run.length;
-        if (batchBytes >= limits.segmentBytes()) {
+        if (endedBytes + batchBytes >= uploads.segmentBytes) {
             writeSegment();
         }
     }
@@ -140,17 +155,53 @@ public final class ShippedLogWriter {
     }
 
     /** Ends the batch with a cut, and stores the batch. */
-    public void commit(long millis, Map<Integer, Position> changed, Collection<Integer> ended) throws IOException {
-        batch.add(ByteWriter.encode(LogItems.cut(millis, changed, ended)));
-        head.advance(millis, changed, ended);
-        if (spilled || batchBytes > limits.tailBytes() || log.tail.size() >= limits.tailRecords()) {
+    public void commit(long millis, Map<Integer, Position> changed, Collection<Integer> gone) throws IOException {
+        endBatch(millis, changed, gone);
+        store(limits);
+    }
+
+    /** Ends the batch with a cut, which is stored together with later batches. */
+    public void defer(long millis, Map<Integer, Position> changed, Collection<Integer> gone) {
+        if (storedPositions == null) {
+            storedPositions = new TreeMap<>(head.positions);
+        }
+        endBatch(millis, changed, gone);
+    }
+
+    private void endBatch(long millis, Map<Integer, Position> changed, Collection<Integer> gone) {
+        byte[] cut = ByteWriter.encode(LogItems.cut(millis, changed, gone));
+        ended.addAll(batch);
+        ended.add(cut);
+        endedBytes += batchBytes;
+        abandonBatch();
+        head.advance(millis, changed, gone);
+    }
+
+    public boolean hasDeferred() {
+        return storedPositions != null;
+    }
+
+    /** Returns the positions without the deferred batches. */
+    public Map<Integer, Position> storedPositions() {
+        return storedPositions == null ? log.positions() : storedPositions;
+    }
+
+    /** Stores the deferred batches, if there are any. No batch may be unfinished. */
+    public void storeDeferred() throws IOException {
+        if (hasDeferred()) {
+            store(limits.forDeferred());
+        }
+    }
+
+    private void store(LogLimits most) throws IOException {
+        if (spilled || endedBytes > most.tailBytes() || log.tail.size() >= most.tailRecords()) {
             writeHead();
             return;
         }
-        byte[] bytes = ByteWriter.encode(out -> out.putEach(batch, out::putRaw));
-        abandonBatch();
-        writeTail(nextTailRecord(), head.tag(), bytes);
-        log.tail.add(bytes);
+        tail.append(ByteWriter.encode(out -> out.putEach(ended, out::putRaw)));
+        ended.clear();
+        endedBytes = 0;
+        storedPositions = null;
     }
 
     /** Stores the batch as the first one of a restored cluster, whose groups have exactly these positions. */
@@ -161,31 +212,9 @@ public final class ShippedLogWriter {
         writeHead();
     }
 
-    private MeetingStore.@Nullable Entry nextTailRecord() throws IOException {
-        MeetingStore.Entry known = written[log.tail.size()];
-        if (known == null) {
-            known = place.read(ShippedLog.tailName(log.tail.size())).orElse(null);
-            if (log.batchIn(known) != null) {
-                throw new LogTakenException();
-            }
-            checkHead(); // Otherwise, the record could follow a later head.
-        }
-        return known;
-    }
-
-    private void writeTail(MeetingStore.@Nullable Entry expected, String tag, byte[] bytes) throws IOException {
-        String name = ShippedLog.tailName(log.tail.size());
-
-        written[log.tail.size()] = place.replace(
-                        name,
-                        expected,
-                        LogItems.toText(name, out -> out.putUtf8(tag).putRaw(bytes)))
-                .orElseThrow(LogTakenException::new);
-    }
-
-    /** Moves the tail and the batch into a segment, unless both are empty. */
+    /** Moves the tail and the later items into a segment, unless there are none. */
     private void writeSegment() throws IOException {
-        if (log.tail.isEmpty() && batch.isEmpty()) {
+        if (log.tail.isEmpty() && ended.isEmpty() && batch.isEmpty()) {
             return;
         }
         if (!head.segmentWriters.containsValue(head.writer)) {
@@ -193,9 +222,15 @@ public final class ShippedLogWriter {
         }
         String name = head.segmentName(head.nextSegment++);
         spilled = true;
-        byte[] bytes =
-                LogItems.wrap(name, out -> out.putEach(log.tail, out::putRaw).putEach(batch, out::putRaw));
-        boolean isFull = batchBytes >= limits.segmentBytes();
+        byte[] bytes = LogItems.wrap(
+                name,
+                LogItems.VERSION,
+                out -> out.putEach(log.tail, out::putRaw)
+                        .putEach(ended, out::putRaw)
+                        .putEach(batch, out::putRaw));
+        boolean isFull = endedBytes + batchBytes >= uploads.segmentBytes;
+        ended.clear();
+        endedBytes = 0;
         log.tail.clear();
         abandonBatch();
         if (isFull) {
@@ -211,10 +246,11 @@ public final class ShippedLogWriter {
         uploads.awaitAll();
         head.revision++;
         attemptedRevision = head.revision;
-        headEntry = place.replace(LogHead.NAME, headEntry, LogItems.toText(LogHead.NAME, head))
+        headEntry = place.replace(LogHead.NAME, headEntry, head.toText(LogHead.NAME))
                 .orElseThrow(LogTakenException::new);
         storedRevision = head.revision;
         spilled = false;
+        storedPositions = null;
     }
 
     private void checkHead() throws IOException {
@@ -241,9 +277,9 @@ public final class ShippedLogWriter {
         }
         checkHead();
         long revision = storedRevision;
-        int first = Math.max(0, verifiedRecords - 1);
+        int first = Math.max(0, (place.billsRequests() ? log.tail.size() : verifiedRecords) - 1);
         verifiedRecords = log.tail.size();
-        MeetingStore.@Nullable Entry[] expected = Arrays.copyOf(written, verifiedRecords);
+        MeetingStore.@Nullable Entry[] expected = tail.written();
         background.execute(() -> {
             try {
                 for (int i = first; i < expected.length && attemptedRevision == revision; i++) {
@@ -258,7 +294,7 @@ public final class ShippedLogWriter {
         });
     }
 
-    /** Returns whether the writer must be opened again, because a tail record could not be verified. */
+    /** Returns whether {@link #settle} is necessary, because a tail record could not be verified. */
     public boolean isDoubted() {
         return doubted;
     }
@@ -266,35 +302,62 @@ public final class ShippedLogWriter {
     /** Empties the tail. The compare-and-set also proves that the meeting place has not lost any batch. */
     public void settle() throws IOException {
         writeHead();
+        if (doubted) {
+            doubted = false;
+            tail.distrust();
+        }
     }
 
     /**
-     * Keeps the present state as an older state if the interval has passed, and returns whether it has.
+     * Replaces a damaged record, or notes that the states with a damaged stream cannot be restored.
      *
-     * @param states the number of states to keep, including the present one
+     * @return false if the damage no longer matters
      */
-    public boolean retainIfDue(long nowMillis, Duration interval, int states) throws IOException {
-        if (head.base == null || Math.abs(nowMillis - head.retainedMillis) < interval.toMillis()) {
+    public boolean handle(DamagedLogException damage) throws IOException {
+        if (StreamName.parse(damage.part()) == null) {
+            doubted = true;
+        } else if (!head.history.markDamaged(damage.part())) {
             return false;
         }
-        retainPresent();
-        head.retainedMillis = nowMillis;
-        keepNewest(states - 1);
+        settle();
+        return true;
+    }
+
+    /** Begins to erase the tail records that still hold batches from before the last segment. */
+    public void beginErasing() {
+        tail.beginErasing();
+    }
+
+    /** Handles one record for {@link #beginErasing}, and returns false if none can be handled now. */
+    public boolean eraseNext() throws IOException {
+        // Until the head names the last segments, readers still need the old tail.
+        return !spilled && tail.eraseNext();
+    }
+
+    /** Keeps the present state as an older state if the interval has passed, and returns whether it has. */
+    public boolean retainIfDue(long nowMillis, Retention retention) throws IOException {
+        if (head.base == null || Math.abs(nowMillis - head.retainedMillis) < retention.intervalMillis()) {
+            return false;
+        }
+        retainPresent(nowMillis);
+        head.history.prune(nowMillis, retention, limits);
         writeHead();
         return true;
     }
 
-    private void retainPresent() throws IOException {
-        writeSegment();
-        List<RestorePoint> points = head.points().stream().distinct().toList();
-        head.retained.clear();
-        head.retained.addAll(points);
+    /** Drops the expired states, and returns whether there were any. */
+    public boolean expire(long nowMillis, Retention retention) throws IOException {
+        boolean expired = head.history.prune(nowMillis, retention, limits);
+        if (expired) {
+            writeHead();
+        }
+        return expired;
     }
 
-    private void keepNewest(int older) {
-        head.retained.subList(0, Math.max(0, head.retained.size() - older)).clear();
-        Long needed = head.segmentWriters.floorKey(head.points().get(0).base().firstSegment());
-        head.segmentWriters.headMap(needed == null ? 0 : needed).clear();
+    private void retainPresent(long nowMillis) throws IOException {
+        writeSegment();
+        head.present().filter(point -> !head.retained.contains(point)).ifPresent(head.retained::add);
+        head.retainedMillis = nowMillis;
     }
 
     /**
@@ -304,8 +367,10 @@ public final class ShippedLogWriter {
      */
     public void restart(String cluster, Map<Integer, Position> positions, boolean keepsStates, long millis)
             throws IOException {
-        retainPresent();
+        retainPresent(millis);
+        head.history.close(millis, false);
         if (!keepsStates) {
+            head.history.closed.clear();
             head.retained.clear();
         }
         head.base = null;
@@ -313,36 +378,42 @@ public final class ShippedLogWriter {
         commitAs(cluster, positions);
     }
 
-    /**
-     * Returns whether a restore would read more of the log than of the base, and clearly more than a new base of
-     * {@code liveBytes}. A log that only adds keys is as good as a base.
-     */
-    public boolean hasOutgrownBase(long liveBytes) {
-        RestorePoint.Base base = head.base;
-        long logBytes = head.loggedBytes - head.loggedBytesAtBase;
-        return base != null
-                && logBytes
-                        > Math.max(
-                                limits.logBytes(),
-                                base.bytes() + (long) base.streams().size() * limits.streamBytes())
-                && base.bytes() + logBytes > liveBytes * 3 / 2;
+    /** Notes the present size of the data, and returns whether and why a new base is due. */
+    public BaseNeed needOfBase(long nowMillis, long liveBytes, Retention retention) {
+        peakBytes = Math.max(peakBytes, liveBytes);
+        head.history.peakBytes = Math.max(head.history.peakBytes, liveBytes);
+        return BaseNeed.of(head, nowMillis, liveBytes, retention, limits);
     }
 
     /** Begins a base, whose snapshots must include the present positions. */
-    public BaseStart beginBase() {
+    public BaseStart beginBase(long liveBytes) throws IOException {
+        if (!log.tail.isEmpty() || hasDeferred()) {
+            writeHead(); // Otherwise, the base's first segment would keep earlier values.
+        }
         bases++;
-        return new BaseStart(LogHead.STREAM_PREFIX + head.writer + "-base" + bases, head.nextSegment, head.loggedBytes);
+        peakBytes = liveBytes;
+        return new BaseStart(
+                LogHead.STREAM_PREFIX + head.writer + "-base" + bases,
+                head.nextSegment,
+                head.loggedBytes,
+                head.millis,
+                liveBytes);
     }
 
     /** Makes the log continue a new base, none of whose snapshots may be beyond the present positions. */
-    public void publish(BaseStart start, SortedMap<Integer, Integer> streams, long bytes, int states)
+    public void publish(
+            BaseStart start, SortedMap<Integer, Integer> streams, long bytes, long nowMillis, Retention retention)
             throws IOException {
         if (head.base == null) {
             head.retainedMillis = head.millis;
         }
+        writeSegment();
+        head.history.close(nowMillis, true);
         head.base = new RestorePoint.Base(start.name(), streams, start.firstSegment(), bytes);
         head.loggedBytesAtBase = start.loggedBytes();
-        keepNewest(states - 1);
+        head.history.open(start.millis(), nowMillis, Math.max(peakBytes, start.liveBytes()));
+        head.history.prune(nowMillis, retention, limits);
+        head.trimWriters();
         writeHead();
     }
 

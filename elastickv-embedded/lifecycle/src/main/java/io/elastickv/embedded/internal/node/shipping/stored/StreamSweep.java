@@ -2,19 +2,16 @@ package io.elastickv.embedded.internal.node.shipping.stored;
 
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Deletes the streams of the log that no state needs. May run on another thread while the writer continues. */
+/**
+ * Copies the head, and deletes the streams of the log that no state needs. May run on another thread while the writer
+ * continues.
+ */
 public final class StreamSweep {
-    private static final Pattern NAME =
-            Pattern.compile(LogHead.STREAM_PREFIX + "((\\d{1,18})-[0-9a-f]+)(-base\\d+)?-(\\d{1,18})");
-
     private final MeetingStore place;
     private final String writer;
 
@@ -24,45 +21,58 @@ public final class StreamSweep {
     }
 
     /**
-     * Deletes the streams, and returns false if the present state lacks one of its streams. Blocks.
+     * Deletes the streams. Blocks.
      *
      * @param unfinished supplies the base that is being written, or null
+     * @throws DamagedLogException if a state lacks one of its streams
      */
-    public boolean run(Supplier<ShippedLogWriter.@Nullable BaseStart> unfinished) throws IOException {
-        LogHead before = readHead();
+    public void run(Supplier<ShippedLogWriter.@Nullable BaseStart> unfinished) throws IOException {
+        Set<String> missing = copyHead(place).readableStreams();
         Set<String> streams = new TreeSet<>(place.streams());
         // The order matters: a listed stream that neither the unfinished base nor the later head needs stays unused.
         ShippedLogWriter.BaseStart next = unfinished.get();
-        LogHead head = readHead();
+        LogHead head = LogHead.fetch(place);
         if (!head.writer.equals(writer)) {
-            return true;
+            return;
         }
-        List<RestorePoint> earlier = before.points();
-        boolean intact = before.base == null
-                || !before.base.equals(head.base)
-                || streams.containsAll(before.streamsOf(earlier.get(earlier.size() - 1)));
-        head.points().forEach(point -> head.streamsOf(point).forEach(streams::remove));
+        missing.removeAll(streams);
+        missing.retainAll(head.readableStreams());
+        if (!missing.isEmpty()) {
+            throw new DamagedLogException(missing.iterator().next(), "is missing", null);
+        }
+        head.kept().forEach(point -> head.streamsOf(point).forEach(streams::remove));
         if (next != null) {
             head.segmentNames(next.firstSegment(), head.nextSegment).forEach(streams::remove);
             streams.removeIf(name -> name.startsWith(next.name() + "-"));
         }
-        for (String name : streams) {
-            Matcher parts = NAME.matcher(name);
-            if (parts.matches() && !mayBeNamedLater(parts, head)) {
-                place.deleteStream(name);
+        for (String stream : streams) {
+            StreamName name = StreamName.parse(stream);
+            if (name != null && !mayBeNamedLater(name, head)) {
+                place.deleteStream(stream);
             }
         }
-        return intact;
     }
 
-    private boolean mayBeNamedLater(Matcher name, LogHead head) {
-        return Long.parseLong(name.group(2)) > head.epoch
-                || (name.group(1).equals(writer)
-                        && name.group(3) == null
-                        && Long.parseLong(name.group(4)) >= head.nextSegment);
+    /** A successor writes one segment before it replaces the head. */
+    private boolean mayBeNamedLater(StreamName name, LogHead head) {
+        return name.isSegment()
+                && name.number() >= head.nextSegment
+                && (name.writer().equals(writer) || name.epoch() == head.epoch + 1);
     }
 
-    private LogHead readHead() throws IOException {
-        return LogHead.parse(place.read(LogHead.NAME).orElse(null));
+    /** Updates the copy of the head, and returns the head. Any node may do so at any time. Blocks. */
+    static LogHead copyHead(MeetingStore place) throws IOException {
+        for (int attempt = 0; attempt < 5; attempt++) {
+            // Because the copy is read first, an older head never replaces a newer one.
+            MeetingStore.Entry copy = place.read(LogHead.COPY).orElse(null);
+            LogHead head = LogHead.fetch(place);
+            String text = head.toText(LogHead.COPY);
+            if (!head.hasHistory
+                    || (copy != null && copy.text().equals(text))
+                    || place.compareAndSet(LogHead.COPY, copy, text)) {
+                return head;
+            }
+        }
+        throw new IOException("the record " + LogHead.COPY + " changed during each attempt to write it");
     }
 }

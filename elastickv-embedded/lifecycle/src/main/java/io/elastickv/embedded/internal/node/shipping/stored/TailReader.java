@@ -7,7 +7,6 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,22 +38,10 @@ final class TailReader {
         while (ahead.size() < READ_AHEAD && requested < ShippedLog.TAIL_RECORDS) {
             ahead.add(request(environment, ShippedLog.tailName(requested++)));
         }
-        try {
-            return environment.join(ahead.remove()).orElse(null);
-        } catch (CompletionException e) {
-            throw new IOException("a tail record cannot be read: " + e.getCause(), e);
-        }
+        return IoTasks.join(environment, ahead.remove()).orElse(null);
     }
 
     private CompletableFuture<Optional<MeetingStore.Entry>> request(Environment threads, String name) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return place.read(name);
-                    } catch (IOException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                task -> threads.startThread("elastickv-meeting-place", task));
+        return IoTasks.start(task -> threads.startThread("elastickv-meeting-place", task), () -> place.read(name));
     }
 }

@@ -37,7 +37,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +70,7 @@ final class LogExportTest {
     private ShippedLogWriter writer;
     private ShippedLogWriter.BaseStart base;
     private long millis = NOW;
+    private Retention retention = new Retention(0, 1, 0, false);
 
     @TempDir
     private Path directory;
@@ -82,7 +82,7 @@ final class LogExportTest {
         shards.get(0).onSplit((parent, split, child) -> shards.put(child.shardId(), child));
         writer = ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, false);
         writer.restart(CLUSTER, Map.of(), false, millis);
-        base = writer.beginBase();
+        base = writer.beginBase(0);
         for (String key : List.of(LEFT, MIDDLE, RIGHT)) {
             put(0, key, "in the base");
         }
@@ -162,7 +162,7 @@ final class LogExportTest {
     @Test
     void anOlderStateLacksTheLaterWrites() throws IOException {
         Instant older = Instant.ofEpochMilli(millis);
-        writer.retainIfDue(millis, Duration.ZERO, 2);
+        writer.retainIfDue(millis, new Retention(0, 2, 60_000, true));
         assertThat(SavedStateReader.list(place)).hasSize(1);
         ship(0, write(LEFT, "later"));
 
@@ -170,7 +170,8 @@ final class LogExportTest {
                 .extracting(SavedStateReader.Description::takenAt)
                 .containsExactly(older, older.plusMillis(1));
         checkExport(place, older);
-        assertThatThrownBy(() -> checkExport(place, older.minusMillis(1))).isInstanceOf(InvalidRequestException.class);
+        assertThatThrownBy(() -> checkExport(place, Instant.ofEpochMilli(NOW - 1)))
+                .isInstanceOf(InvalidRequestException.class);
     }
 
     @Test
@@ -189,11 +190,12 @@ final class LogExportTest {
     void anExportStartsAgainIfItsBaseIsDeleted() throws IOException {
         checkExport(
                 beforeFirst(base.name() + "-0", () -> {
-                    base = writer.beginBase();
+                    base = writer.beginBase(0);
                     put(0, LEFT, "in the new base");
                     publishWithSnapshotOf(0);
                     publishWithSnapshotOf(1);
-                    return writer.sweep().run(() -> null);
+                    writer.sweep().run(() -> null);
+                    return null;
                 }),
                 null);
     }
@@ -306,6 +308,6 @@ final class LogExportTest {
         }
         place.streams.put(RestorePoint.Base.streamName(base.name(), shard), stream.toByteArray());
         snapshots.put(shard, shard);
-        writer.publish(base, new TreeMap<>(snapshots), stream.size(), 1);
+        writer.publish(base, new TreeMap<>(snapshots), stream.size(), millis, retention);
     }
 }

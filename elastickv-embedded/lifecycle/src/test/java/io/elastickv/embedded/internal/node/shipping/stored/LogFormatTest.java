@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.node.shipping.Mutations;
 import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -33,6 +32,8 @@ final class LogFormatTest {
                     + "00186c6f672d312d3030303030303030303030302d6261736531 01 0701 00 2a 01 00000000000003e8";
     private static final Map<Integer, Position> POSITIONS = Map.of(7, new Position(new EntryId(6, 2, 3), true, 4));
 
+    private static final Retention RETENTION = new Retention(0, 2, 60_000, true);
+
     private final MemoryPlace place = new MemoryPlace();
 
     @BeforeEach
@@ -45,9 +46,9 @@ final class LogFormatTest {
         };
         ShippedLogWriter writer = ShippedLogWriter.open(place, zeros, () -> {}, false);
         writer.restart("c", Map.of(), false, 0);
-        writer.publish(writer.beginBase(), new TreeMap<>(Map.of(7, 1)), 42, 2);
+        writer.publish(writer.beginBase(0), new TreeMap<>(Map.of(7, 1)), 42, 0, RETENTION);
         commit(writer);
-        writer.retainIfDue(2_000, Duration.ZERO, 2);
+        writer.retainIfDue(2_000, RETENTION);
         commit(writer);
     }
 
@@ -101,8 +102,8 @@ final class LogFormatTest {
     @Test
     void aMalformedHeadCountsAsDamage() {
         Mutations.check(bytes(HEAD), DamagedLogException.class, changed -> {
-            place.records.put("log", new MeetingStore.Entry(LogItems.toText("log", out -> out.putRaw(changed)), ""));
-            ShippedLog.read(place);
+            place.records.put("log", new MeetingStore.Entry(LogItems.toText("log", 1, out -> out.putRaw(changed)), ""));
+            LogHead.fetch(place);
         });
     }
 

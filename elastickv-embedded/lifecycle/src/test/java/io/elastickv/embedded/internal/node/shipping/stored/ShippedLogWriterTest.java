@@ -14,7 +14,6 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +35,8 @@ import org.junit.jupiter.api.function.Executable;
  */
 @Tag(SeedCount.TAG)
 final class ShippedLogWriterTest {
+    private static final Retention RETENTION = new Retention(0, 3, 10, true);
+
     @Test
     void everySuccessorHasAllAcknowledgedBatchesAndFencesItsPredecessors() {
         int seeds = SeedCount.of("shipping.seeds", 800);
@@ -109,7 +110,10 @@ final class ShippedLogWriterTest {
 
         void run() throws IOException {
             ShippedLogWriter first = ShippedLogWriter.open(place, this, () -> {}, false);
-            publish(place, first, first.beginBase(), "");
+            if (random.nextBoolean()) {
+                first.keepHistory();
+            }
+            publish(place, first, first.beginBase(0), "");
             for (int node = 0; node < 3; node++) {
                 turns.add(() -> {
                     for (int life = 0; life < 4; life++) {
@@ -120,12 +124,9 @@ final class ShippedLogWriterTest {
             turns.run();
 
             ShippedLogWriter last = ShippedLogWriter.open(place, this, () -> {}, false);
-            assertThat(last.sweep().run(() -> null)).isTrue();
+            last.sweep().run(() -> null);
             checkStored();
-            assertThat(place.streams())
-                    .hasSameElementsAs(last.log().points().stream()
-                            .flatMap(point -> last.log().head.streamsOf(point).stream())
-                            .toList());
+            assertThat(place.streams()).hasSameElementsAs(last.log().streams());
         }
 
         static void untilFailure(Executable work) throws Throwable {
@@ -146,16 +147,14 @@ final class ShippedLogWriterTest {
                     .isNull();
             AtomicReference<ShippedLogWriter.BaseStart> base = new AtomicReference<>();
             for (int step = 0; step < 15; step++) {
-                switch (random.nextInt(14)) {
-                    case 0 ->
-                        turns.add(() -> untilFailure(
-                                () -> assertThat(writer.sweep().run(base::get)).isTrue()));
-                    case 1 -> writer.retainIfDue(nextEntry, Duration.ZERO, 3);
+                switch (random.nextInt(17)) {
+                    case 0 -> turns.add(() -> untilFailure(() -> writer.sweep().run(base::get)));
+                    case 1 -> writer.retainIfDue(nextEntry, RETENTION);
                     case 2 -> writer.verify(check -> turns.add(check::run));
                     case 3 -> turns.pause();
                     case 4, 5 -> {
                         if (base.get() == null) {
-                            base.set(writer.beginBase());
+                            base.set(writer.beginBase(0));
                         } else {
                             publish(unreliable, writer, base.get(), state);
                             base.set(null);
@@ -167,18 +166,35 @@ final class ShippedLogWriterTest {
                             return;
                         }
                     }
+                    case 7 -> {
+                        writer.beginErasing();
+                        while (writer.eraseNext()) {
+                            turns.pause();
+                        }
+                    }
+                    case 8 -> {
+                        state = addRuns(writer, state);
+                        wholeStates.add(state);
+                        writer.defer(
+                                nextEntry,
+                                Map.of(0, new Position(new EntryId(state.length(), 1, 0), false)),
+                                List.of());
+                        Position reported = writer.storedPositions().get(0);
+                        assertThat(reported == null ? 0 : reported.last().index())
+                                .isLessThanOrEqualTo(stored.length());
+                    }
+                    case 9 -> writer.storeDeferred();
                     default -> state = commit(writer, state);
                 }
             }
         }
 
-        static void publish(
-                MeetingStore target, ShippedLogWriter writer, ShippedLogWriter.BaseStart start, String state)
+        void publish(MeetingStore target, ShippedLogWriter writer, ShippedLogWriter.BaseStart start, String state)
                 throws IOException {
             byte[] snapshot = state.getBytes(UTF_8);
             target.writeStream(
                     RestorePoint.Base.streamName(start.name(), 1), new ByteArrayInputStream(snapshot), snapshot.length);
-            writer.publish(start, new TreeMap<>(Map.of(0, 1)), snapshot.length, 3);
+            writer.publish(start, new TreeMap<>(Map.of(0, 1)), snapshot.length, nextEntry, RETENTION);
         }
 
         String addRuns(ShippedLogWriter writer, String before) throws IOException {
@@ -236,7 +252,11 @@ final class ShippedLogWriterTest {
 
         /** Checks that every state can be restored and ends with a whole batch, and that the log only grows. */
         void checkStored() throws IOException {
-            ShippedLog log = ShippedLog.read(place);
+            ShippedLog log = ShippedLog.read(place, this);
+            assertThat(log.damage()).isEmpty();
+            RestorePoint present = log.head.present().orElseThrow();
+            assertThat(restore(log, log.head.history.waysTo(present).stream().reduce(present, (newer, older) -> older)))
+                    .isEqualTo(restore(log, present));
             String state = "";
             for (RestorePoint point : log.points()) {
                 state = restore(log, point);
@@ -266,8 +286,10 @@ final class ShippedLogWriterTest {
                     }
                 }
             };
-            new LogReplay(this, Runnable::run, null, null)
-                    .readItems(log, point, items -> LogItems.read(ByteReader.from(ByteBuffer.wrap(items)), apply));
+            LogBatches batches = new LogBatches(log, point, new Downloads(place, this, 1, () -> true), Runnable::run);
+            while (batches.hasNext()) {
+                LogItems.read(ByteReader.from(ByteBuffer.wrap(batches.next())), apply);
+            }
             return state.toString();
         }
     }
