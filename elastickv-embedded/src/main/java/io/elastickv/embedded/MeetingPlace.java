@@ -61,10 +61,11 @@ public interface MeetingPlace {
      * database. The tables {@code elastickv_records} and {@code elastickv_streams} are created on first use, unless
      * they exist. {@link Elastickv#start} waits up to 5 seconds for a connection, and refuses any other database.
      *
-     * <p>The meeting place borrows a connection for one statement at a time, and limits each statement to 10 to 15
-     * seconds. If a HikariCP pool is exhausted, the statement uses a connection of its own, with the pool's settings.
-     * Any other data source determines how long the wait for a connection may take. The connections must lead to the
-     * primary server, and the data source must stay open until the node is closed.
+     * <p>A running node keeps one connection of the data source, so that callers who hold all other connections cannot
+     * block the node. A pool should allow at least three connections. The limit of a smaller or exhausted HikariCP pool
+     * is raised by one while the meeting place uses the pool. If a pooler such as PgBouncer can run out of server
+     * connections, pass a data source that bypasses the pooler. Each statement is limited to 10 to 15 seconds. The
+     * connections must lead to the primary server, and the data source must stay open until the node is closed.
      *
      * @param dataSource the source of connections, preferably a pool
      * @param clusterName a case-sensitive name that distinguishes the clusters that share the database

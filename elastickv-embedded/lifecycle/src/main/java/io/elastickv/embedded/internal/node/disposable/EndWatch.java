@@ -1,11 +1,13 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -30,6 +32,7 @@ public final class EndWatch {
         }
         RecordStore records = RecordStore.standalone(context.config().environment(), place);
         AtomicBoolean reading = new AtomicBoolean();
+        OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
         context.threads().every(CHECK_MILLIS, () -> {
             ClusterLayout layout = membership.layout();
             if (layout == null
@@ -45,7 +48,9 @@ public final class EndWatch {
                                 + " Restart this instance");
                     }
                 } catch (IOException e) {
-                    LOG.debug("The meeting place cannot tell whether the cluster has ended.", e);
+                    if (warnings.tryAcquire(context.config().environment().nanoTime())) {
+                        LOG.warn("The meeting place cannot tell whether the cluster has ended: {}", e.toString());
+                    }
                 } finally {
                     reading.set(false);
                 }

@@ -8,9 +8,11 @@ import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
@@ -141,7 +143,7 @@ public final class InstanceDirectory {
             }
             deleteQuietly(left);
         } catch (IOException | RuntimeException e) {
-            LOG.debug("Cannot inspect {}.", left, e);
+            logFailure("inspect", left, e);
         }
         return false;
     }
@@ -164,7 +166,7 @@ public final class InstanceDirectory {
             }
             deleteQuietly(left);
         } catch (IOException e) {
-            LOG.debug("Cannot delete {}.", left, e);
+            logFailure("delete", left, e);
         }
     }
 
@@ -210,7 +212,7 @@ public final class InstanceDirectory {
                         : RecordStore.standalone(environment, place).read();
             } catch (IOException e) {
                 unavailable = e;
-                LOG.debug("The meeting place cannot tell whether an earlier directory is still needed.", e);
+                LOG.warn("The meeting place cannot tell whether an earlier directory is needed: {}", e.toString());
             }
         }
         return record;
@@ -247,7 +249,7 @@ public final class InstanceDirectory {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            LOG.debug("Cannot inspect the directories beside {}.", own, e);
+            logFailure("inspect the directories beside", own, e);
         }
     }
 
@@ -303,7 +305,7 @@ public final class InstanceDirectory {
         try {
             delete(tree);
         } catch (IOException e) {
-            LOG.debug("Cannot delete {}.", tree, e);
+            logFailure("delete", tree, e);
         }
     }
 
@@ -316,5 +318,12 @@ public final class InstanceDirectory {
             }
         }
         Files.deleteIfExists(tree);
+    }
+
+    private static void logFailure(String action, Path path, Exception e) {
+        // Instances on one machine clean up the same directories concurrently.
+        if (!(e instanceof NoSuchFileException || e instanceof DirectoryNotEmptyException)) {
+            LOG.warn("Cannot {} {}: {}", action, path, e.toString());
+        }
     }
 }

@@ -32,6 +32,8 @@ final class RecordPoller {
     /** The time between two polls in a healthy cluster. */
     private static final long HEALTHY_NANOS = 2_000_000_000L;
 
+    private static final int LASTING_CONFLICTS = 10;
+
     private final LifecycleContext context;
     private final LocalNode node;
     private final boolean disposable;
@@ -52,6 +54,7 @@ final class RecordPoller {
     private final Map<String, String> witnessed = new ConcurrentHashMap<>();
 
     private long polledNanos;
+    private int conflicts;
 
     private volatile long answeredNanos;
     private volatile @Nullable ClusterRecord last;
@@ -183,20 +186,28 @@ final class RecordPoller {
                 });
             }
         } catch (IOException e) {
-            LOG.debug("node {} stays in the record until another node removes it", context.name(), e);
+            LOG.info("node {} stays in the record until another node removes it: {}", context.name(), e.toString());
         }
     }
 
     private void stepSafely() {
         try {
             step();
+            conflicts = 0;
         } catch (LogTakenException e) {
-            LOG.debug("node {}: another instance is taking over at the same time", context.name(), e);
+            // A few conflicts are normal when several instances take over at the same time.
+            if (++conflicts >= LASTING_CONFLICTS && warnings.tryAcquire(context.nanos())) {
+                LOG.warn("node {} cannot take the log over, and keeps trying: {}", context.name(), e.getMessage());
+            }
         } catch (NewerClusterException e) {
             node.fail("refused: " + e.getMessage());
         } catch (IOException e) {
             if (!driver.ask(LifecycleCore::hasEnded) && warnings.tryAcquire(context.nanos())) {
-                LOG.warn("node {} cannot use its meeting place, and keeps trying: {}", context.name(), e.toString());
+                LOG.warn(
+                        "node {} cannot use its meeting place, and keeps trying: {}. {}",
+                        context.name(),
+                        e.toString(),
+                        AccessCheck.advice(records.place()));
             }
         } catch (RuntimeException | Error e) {
             if (!driver.ask(LifecycleCore::hasEnded) && !node.hasEnded() && warnings.tryAcquire(context.nanos())) {
@@ -288,6 +299,9 @@ final class RecordPoller {
             return null;
         }
         registration.polled(record, last == null);
+        if (last == null) {
+            saved.checkAccess();
+        }
         if (last == null && disposable) {
             // Keeping a new node's replicas as learners can leave a group with two voters. The meeting place must then
             // be able to decide between those voters.

@@ -34,6 +34,17 @@ final class SavedData {
         this.backups = new BackupRotation(context, records);
     }
 
+    /** Starts the {@link AccessCheck} in the background. */
+    void checkAccess() {
+        context.jobs().execute(new AccessCheck(records.place(), context.environment(), this::warn)::run);
+    }
+
+    private void warn(String problem) {
+        if (!context.node().hasEnded() && !Thread.currentThread().isInterrupted()) {
+            LOG.warn("node {} {}", context.name(), problem);
+        }
+    }
+
     /** Starts a backup if one is due, and deletes the obsolete backups. Is called after each poll of a member. */
     void maintainBackups(ClusterRecord record, LocalNode.NodeView view, long servingNanos) {
         if (!log.policy.ships()) {
@@ -45,7 +56,7 @@ final class SavedData {
                 try {
                     backups.deleteUnused();
                 } catch (IOException | RuntimeException | Error e) {
-                    LOG.debug("node {} could not delete the unused backups", context.name(), e);
+                    warn("could not delete the unused backups: " + e);
                 }
             });
         }
