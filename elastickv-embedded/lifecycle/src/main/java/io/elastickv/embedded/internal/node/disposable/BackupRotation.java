@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.node.disposable.LocalNode.Export;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
@@ -195,10 +195,7 @@ final class BackupRotation {
         for (int i = record.backups.size() - 1; i >= 0; i--) {
             Backup backup = record.backups.get(i);
             if (load(backup)) {
-                LOG.info(
-                        "node {} restores the backup of {}",
-                        context.name(),
-                        Instant.ofEpochMilli(backup.takenMillis()));
+                LOG.info("node {} restores {}", context.name(), backup.describe());
                 return true;
             }
             LOG.warn("node {}: the backup {} is missing or damaged", context.name(), backup.name());
@@ -215,6 +212,8 @@ final class BackupRotation {
         }
         try (InputStream data = records.place().readStream(backup.name())) {
             return context.node().load(data);
+        } catch (NoSuchFileException e) {
+            return false;
         }
     }
 }

@@ -28,6 +28,9 @@ final class ClusterRecord {
     /** The start of a value of {@link #upload} that asks for a new backup. No stream has such a name. */
     private static final String BACKUP_DUE = "due-";
 
+    /** The value of {@link #upload} in a {@link LostRecord} that no member has confirmed yet. */
+    static final String REBUILT = BACKUP_DUE + "rebuilt";
+
     /** Release 0.3.0 rejects unknown fields, so the progress of a roll call is stored as one of its answers. */
     private static final String WATCHED = "watched:";
 
@@ -66,8 +69,12 @@ final class ClusterRecord {
         }
     }
 
-    /** A complete backup, which is stored as the stream {@code name}. */
-    record Backup(String name, long takenMillis) {}
+    /** A complete backup, which is stored as the stream {@code name}. The time is 0 if it is unknown. */
+    record Backup(String name, long takenMillis) {
+        String describe() {
+            return takenMillis == 0 ? name : "the backup of " + Instant.ofEpochMilli(takenMillis);
+        }
+    }
 
     long revision;
     State state = State.NEW;
@@ -139,6 +146,10 @@ final class ClusterRecord {
     /** Returns whether a member has begun to ship the last batch, or to write the final backup. */
     boolean isSealed() {
         return upload.endsWith(FINAL_SUFFIX);
+    }
+
+    boolean isRebuilt() {
+        return upload.equals(REBUILT);
     }
 
     boolean isBackupDue() {
@@ -293,9 +304,8 @@ final class ClusterRecord {
      * @throws IOException if the text is damaged or has a later format
      */
     static ClusterRecord parse(String text) throws IOException {
-        int checksum = text.lastIndexOf('\n', text.length() - 2) + 1;
-        String body = text.substring(0, checksum);
-        if (!body.startsWith(KIND + " ") || !CheckedText.seal(body).equals(text)) {
+        String body = bodyOf(text);
+        if (!body.startsWith(KIND + " ") || !isIntact(text)) {
             throw new IOException(
                     "the cluster's record is damaged; restore the record from a copy of the meeting place");
         }
@@ -320,6 +330,15 @@ final class ClusterRecord {
             throw new IOException("the cluster's record has an invalid line: " + e.getMessage(), e);
         }
         return record;
+    }
+
+    /** Returns whether the checksum is correct, whatever the format is. */
+    static boolean isIntact(String text) {
+        return CheckedText.seal(bodyOf(text)).equals(text);
+    }
+
+    private static String bodyOf(String text) {
+        return text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
     }
 
     private void set(String field, String value, List<String> verdictLines) {
@@ -366,8 +385,7 @@ final class ClusterRecord {
     static String remainingCopy(List<Backup> backups) {
         return backups.isEmpty()
                 ? "There is no backup, so the cluster can only continue without data"
-                : "The best remaining copy is the backup of "
-                        + Instant.ofEpochMilli(backups.get(backups.size() - 1).takenMillis())
-                        + ", which lacks all later writes";
+                : "The best remaining copy is "
+                        + backups.get(backups.size() - 1).describe() + ", which lacks all later writes";
     }
 }

@@ -94,6 +94,9 @@ final class LifecycleCore {
     /** The record's list of backups when the newest data was found to be damaged, or null. */
     private @Nullable List<Backup> damaged;
 
+    /** Names the damaged part of the log. */
+    private String damage = "no state is readable";
+
     /** Creates the state machine. If the record is new, the node founds no cluster before {@code mayFoundNanos}. */
     LifecycleCore(String name, NodeConfig.Deployment settings, RollCall rollCall, long mayFoundNanos) {
         this.name = name;
@@ -167,7 +170,7 @@ final class LifecycleCore {
 
     private List<Effect> join(Poll poll) {
         ClusterRecord seen = poll.record;
-        Effect join = new Effect.Join(seen.cluster);
+        Effect join = new Effect.Join(seen.isRunning(LostRecord.UNKNOWN_CLUSTER) ? "" : seen.cluster);
         advanceTo(State.JOINING);
         boolean nameIsTaken = seen.members().stream()
                 .anyMatch(one -> one.name().equals(name) && !one.id().equals(poll.self.id()));
@@ -176,6 +179,9 @@ final class LifecycleCore {
                 + (nameIsTaken
                         ? ". Another instance has this name; unless it has crashed, remove the name setting"
                         : "");
+        if (seen.isRebuilt()) {
+            problem = "the cluster's record was lost, and the node is waiting for a running member to repair it";
+        }
         if (!poll.view.present().isEmpty()) {
             state = State.JOINING;
             return List.of(join, UNBLOCKED);
@@ -208,6 +214,10 @@ final class LifecycleCore {
     }
 
     private static String allLost(ClusterRecord record, Poll poll) {
+        if (record.isRebuilt()) {
+            return "the record 'cluster' in the meeting place was missing or damaged, so it is unknown whether the last"
+                    + " instances have saved all writes. " + poll.remainingCopy;
+        }
         return "all instances " + record.members().stream().map(Instance::name).toList()
                 + " have ended without a regular stop. " + poll.remainingCopy;
     }
@@ -228,6 +238,11 @@ final class LifecycleCore {
             return;
         }
         rollCall.silent(record).forEach(one -> record.unlist(one.id()));
+        // A founder needs no fence: it serves only after a write to this record, and its successor takes the log over.
+        List<Instance> silent = rollCall.silentIfStrict(record);
+        if (silent != null && silent.stream().anyMatch(one -> one.id().equals(record.founder))) {
+            record.unlist(record.founder);
+        }
         // A member of the previous cluster may serve until it has read the record and removed itself.
         if (record.founder.isEmpty() && record.members().isEmpty()) {
             // Other instances may have written since the poll, which does not mean that this clock is behind.
@@ -257,10 +272,12 @@ final class LifecycleCore {
             return List.of();
         }
         if (seen.complete && seen.backups.equals(damaged)) {
-            String loss = seen.logged
-                    ? "the newest state in the meeting place is missing or damaged. The cluster can only continue"
-                            + " from the newest readable older state, or without data if there is none"
-                    : "the cluster's final backup is missing or damaged. "
+            String loss = seen.logged || seen.backups.isEmpty()
+                    ? "the newest state in the meeting place is missing or damaged (" + damage
+                            + "). Put that part back and restart this instance. Otherwise, the cluster can only"
+                            + " continue from the newest readable older state, or without data if there is none"
+                    : "the cluster's final backup is missing or damaged ("
+                            + seen.backups.get(seen.backups.size() - 1).name() + "). "
                             + ClusterRecord.remainingCopy(seen.backups.subList(0, seen.backups.size() - 1));
             return List.of(onceAccepted(seen, loss, record -> {
                 if (record.founder.equals(id) && record.complete) {
@@ -283,6 +300,11 @@ final class LifecycleCore {
             damaged = backups;
         }
         return List.of();
+    }
+
+    List<Effect> onLogDamaged(List<Backup> backups, String description) {
+        damage = description;
+        return onRestoreEnded(backups, RestoreOutcome.DAMAGED);
     }
 
     // ---- being a member

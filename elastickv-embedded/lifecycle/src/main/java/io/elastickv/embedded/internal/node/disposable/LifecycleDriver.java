@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.disposable;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.node.disposable.Effect.Plain;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -124,6 +125,8 @@ final class LifecycleDriver {
         try {
             LifecycleCore.RestoreOutcome outcome = Objects.requireNonNull(saved).found(record, floorMillis);
             deliver(life -> life.onRestoreEnded(record.backups, outcome));
+        } catch (DamagedLogException e) {
+            report(life -> life.onLogDamaged(record.backups, String.valueOf(e.getMessage())));
         } catch (IOException | RuntimeException | Error e) {
             node.fail("the cluster could not be founded from the meeting place, whose data is unchanged: "
                     + (e instanceof IOException ? e.getMessage() : e));

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that the record has gone back, because the meeting place was restored, emptied or has failed over. A member
- * of the running cluster then writes the record again, because the cluster's data is newer than any dump. Thread-safe.
+ * Notices that the record has gone back, because the meeting place was restored, emptied, damaged or has failed over. A
+ * member of the running cluster then writes the record again, because the cluster's data is newer than any dump.
+ * Thread-safe.
  */
 final class RecordRepair implements RecordStore.Inspection {
 
@@ -44,7 +45,7 @@ final class RecordRepair implements RecordStore.Inspection {
 
     @Override
     public void inspect(ClusterRecord known, ClusterRecord found) throws IOException {
-        if (known.state != State.RUNNING || !hasGoneBack(known, found)) {
+        if (known.state != State.RUNNING || known.isRunning(LostRecord.UNKNOWN_CLUSTER) || !hasGoneBack(known, found)) {
             intactNanos = context.nanos();
             doubtsSinceNanos = null;
             return;
@@ -62,6 +63,9 @@ final class RecordRepair implements RecordStore.Inspection {
 
     private boolean hasGoneBack(ClusterRecord known, ClusterRecord found) {
         boolean runs = found.isRunning(known.cluster);
+        if (runs && found.isRebuilt() && !known.isRebuilt()) {
+            return true;
+        }
         if (!runs && !found.former.contains(known.cluster)) {
             return found.revision < known.revision
                     || !found.isFormerFull()
@@ -109,7 +113,7 @@ final class RecordRepair implements RecordStore.Inspection {
         }
         if (warnings.tryAcquire(context.nanos())) {
             LOG.warn(
-                    "node {}: the meeting place has gone back to an older state, or was emptied or replaced."
+                    "node {}: the meeting place has gone back to an older state, or was emptied, damaged or replaced."
                             + " The running cluster keeps its data, and writes its record and a new backup",
                     context.name());
         }
@@ -122,7 +126,8 @@ final class RecordRepair implements RecordStore.Inspection {
                 : found.cluster;
         boolean isOwn = latest.equals(known.cluster) || known.former.contains(latest);
         List<String> streams = records.call(records.place()::streams);
-        return Stream.concat(isOwn ? found.backups.stream() : Stream.empty(), known.backups.stream())
+        return Stream.concat(
+                        isOwn && !found.isRebuilt() ? found.backups.stream() : Stream.empty(), known.backups.stream())
                 .filter(backup -> streams.contains(backup.name()))
                 .distinct()
                 .toList();

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -105,9 +106,17 @@ final class RecordStore {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             ClusterRecord known = newest;
             MeetingStore.Entry entry = call(() -> place.read(NAME)).orElse(null);
-            ClusterRecord record = entry == null ? new ClusterRecord() : ClusterRecord.parse(entry.text());
+            String intact = entry != null && ClusterRecord.isIntact(entry.text()) ? entry.text() : null;
+            ClusterRecord record = intact == null ? new ClusterRecord() : ClusterRecord.parse(intact);
             List<String> before = record.content();
             inspection.inspect(known, record);
+            if (intact == null && record.state == ClusterRecord.State.NEW) {
+                record = call(() -> LostRecord.rebuild(place, environment, entry != null, wallMillis.getAsLong()));
+                if (record.isRebuilt() && !call(() -> place.read(NAME)).equals(Optional.ofNullable(entry))) {
+                    continue; // The data may belong to a first cluster that was founded after the read.
+                }
+                before = record.content();
+            }
             change.accept(record);
             if (record.content().equals(before)) {
                 return remember(known, record);

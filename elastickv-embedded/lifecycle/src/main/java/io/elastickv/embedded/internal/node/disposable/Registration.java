@@ -39,7 +39,15 @@ final class Registration {
 
     /** Lists this node in the record and answers the roll call, unless the node is dismissed. */
     void register(ClusterRecord record, NodeView view) {
-        if (view.isInCluster() && record.state == State.NEW && !record.former.contains(view.cluster())) {
+        if (record.isRebuilt() && view.held() && !view.cluster().isEmpty()) {
+            // This founder's claim is lost. Its cluster has served nothing, and must not resume from its directory.
+            record.addFormer(view.cluster());
+            if (record.isRunning(view.cluster())) {
+                record.stop(true);
+            }
+        }
+        boolean isVacant = record.state == State.NEW || record.isRunning(LostRecord.UNKNOWN_CLUSTER);
+        if (view.isInCluster() && isVacant && !record.former.contains(view.cluster())) {
             // The cluster is older than its meeting place. A founder has served nothing yet, and gives way.
             record.start(view.cluster());
         }
@@ -55,6 +63,9 @@ final class Registration {
             record.lost.clear();
             if (record.isSealed() && !view.isAllDraining()) {
                 // A member stays after all, so the final backup must not end the cluster.
+                record.upload = "";
+            }
+            if (record.isRebuilt() && record.allowsLog()) {
                 record.upload = "";
             }
             prune(record, view);

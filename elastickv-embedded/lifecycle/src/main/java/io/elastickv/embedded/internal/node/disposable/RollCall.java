@@ -95,7 +95,11 @@ final class RollCall {
         boolean calls = trouble.lasting(Set.of(inTrouble), patienceNanos, now).contains(true);
         earlierNumber = inTrouble && earlierNumber >= 0 ? earlierNumber : number;
         // An instance may crash after it has answered, so a roll call is repeated for as long as the trouble lasts.
-        boolean opens = calls && (number == 0 || watchedNanos >= 2 * DURATION_NANOS || isOutdated(seen, view));
+        boolean opens = calls
+                && (number == 0
+                        || watchedNanos >= 2 * DURATION_NANOS
+                        || isOutdated(seen, view)
+                        || hasLostFounder(seen, view));
         boolean closes = !inTrouble && number != 0 && watchedNanos >= 3 * DURATION_NANOS;
         if (opens || closes) {
             return Optional.of(record -> {
@@ -121,6 +125,16 @@ final class RollCall {
                         .anyMatch(one -> seen.answered.contains(one.id())
                                 && !view.isPresent(one.name(), one.id())
                                 && !view.connected().contains(one.name()));
+    }
+
+    /** Returns whether the founder has given a sign of life during this roll call, but may have crashed since. */
+    private boolean hasLostFounder(ClusterRecord seen, NodeView view) {
+        Instance founder = seen.instances.get(seen.founder);
+        // The limit spares the meeting place if this node cannot connect to a living founder.
+        return founder != null
+                && !unanswered(seen, false).contains(founder)
+                && watchedNanos
+                        >= (view.connected().contains(founder.name()) ? STRICT_DURATION_NANOS : SHORT_PATIENCE_NANOS);
     }
 
     private Optional<Consumer<ClusterRecord>> noteProgress(ClusterRecord seen, long seconds) {

@@ -74,6 +74,7 @@ final class SavedData {
     /**
      * Founds a cluster with the newest readable data. Blocks.
      *
+     * @throws DamagedLogException if the restore needs an accepted loss
      * @throws IOException if the node cannot try again
      */
     LifecycleCore.RestoreOutcome found(ClusterRecord record, long floorMillis) throws IOException {
@@ -86,7 +87,7 @@ final class SavedData {
         } catch (DamagedLogException e) {
             LOG.warn("node {}: {}", context.name(), e.getMessage());
             context.pause(1_000);
-            return LifecycleCore.RestoreOutcome.DAMAGED;
+            throw e;
         } catch (LogRestore.TooLargeException e) {
             throw e;
         } catch (IOException | RuntimeException | Error e) {

@@ -41,6 +41,9 @@ final class Takeover {
 
     private @Nullable RestorePoint newest;
 
+    /** A sentence about the damage of the log, or empty. */
+    private String damage = "";
+
     Takeover(LifecycleContext context, RecordStore records, RollCall rollCall, ClusterLog log) {
         this.context = context;
         this.records = records;
@@ -100,6 +103,7 @@ final class Takeover {
     private @Nullable ShippedLog fenceIfComplete(ClusterRecord seen) throws IOException {
         try {
             ShippedLog found = records.call(() -> ShippedLog.read(records.place(), context.environment()));
+            damage = "";
             newest = found.points().stream().reduce((older, later) -> later).orElse(null);
             if (found.isCompleteFor(seen.cluster)) {
                 ShippedLogWriter.Authority stillSilent = () -> {
@@ -119,6 +123,7 @@ final class Takeover {
             }
         } catch (DamagedLogException e) {
             LOG.warn("node {}: {}", context.name(), e.getMessage());
+            damage = ". In addition, " + e.getMessage();
         }
         futileRollCall = seen.rollCall;
         return null;
@@ -155,6 +160,7 @@ final class Takeover {
                 : "The log in the meeting place ends at " + Instant.ofEpochMilli(newest.millis())
                         + ", and lacks any later writes";
         return copy
+                + damage
                 + switch (log.policy.chosen()) {
                     case NEVER ->
                         ". With waitForMeetingPlace(WHEN_ALONE) (elastickv.wait-for-meeting-place=when-alone),"

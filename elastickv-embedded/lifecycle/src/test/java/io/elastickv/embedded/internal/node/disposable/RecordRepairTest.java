@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
@@ -168,5 +169,31 @@ class RecordRepairTest extends Environment {
     @Override
     public <T> T get(CompletableFuture<T> future, long timeoutNanos) {
         throw new AssertionError("the repair does not wait");
+    }
+
+    @Test
+    void aMemberReplacesADamagedRecord() throws IOException {
+        MeetingStore.Entry entry = place.read("cluster").orElseThrow();
+        place.compareAndSet("cluster", entry, entry.text().replace("today", "todax"));
+
+        assertThat(assertRepaired().members()).containsExactly(SELF, PARTNER);
+    }
+
+    @Test
+    void aMemberReplacesARebuiltRecord() throws IOException {
+        store(500, record -> {
+            record.start("today");
+            record.upload = ClusterRecord.REBUILT;
+        });
+
+        assertThat(assertRepaired().members()).containsExactly(SELF, PARTNER);
+    }
+
+    @Test
+    void aRecordOfANewerReleaseIsNotTakenForDamage() throws IOException {
+        String newer = CheckedText.seal("elastickv-cluster 3, which needs release 9.0.0 (cluster version 99)\n");
+        place.compareAndSet("cluster", place.read("cluster").orElseThrow(), newer);
+
+        assertThatThrownBy(records::read).isInstanceOf(NewerClusterException.class);
     }
 }

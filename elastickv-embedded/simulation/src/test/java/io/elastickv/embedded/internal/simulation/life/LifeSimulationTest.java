@@ -32,6 +32,7 @@ class LifeSimulationTest
                 LossScripts,
                 NewcomerScripts,
                 PolicyScripts,
+                RecordScripts,
                 ShippedLogScripts,
                 VolumeLossScripts,
                 WaitingWriteScripts {
