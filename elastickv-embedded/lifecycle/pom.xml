@@ -32,5 +32,12 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <!-- Used only if the application's data source is a HikariCP pool. -->
+        <dependency>
+            <groupId>com.zaxxer</groupId>
+            <artifactId>HikariCP</artifactId>
+            <version>${hikaricp.version}</version>
+            <scope>provided</scope>
+        </dependency>
     </dependencies>
 </project>

@@ -36,6 +36,7 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -95,6 +96,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     private final @Nullable NodeDeployment deployment;
 
     private final Closing closing;
+    private volatile AutoCloseable meetingPlaceReservation = () -> {};
 
     private EmbeddedNode(NodeConfig config, @Nullable NodeDirectory directory, @Nullable NodeLog log) {
         super(config, LOG);
@@ -229,6 +231,10 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     @Override
     protected void begin() {
         loops.start();
+        MeetingStore place = config.deployment().meetingPlace();
+        if (deployment != null && place != null) {
+            meetingPlaceReservation = place.reserve();
+        }
         if (storage != null && config.network().probePort() != 0) {
             storage.answerProbe(config.network().probePort());
         }
@@ -533,6 +539,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 channel,
                 deployment == null ? nothing : deployment::postponeRelease,
                 local == null ? nothing : local,
-                deployment == null ? nothing : deployment::close);
+                deployment == null ? nothing : deployment::close,
+                meetingPlaceReservation);
     }
 }

@@ -50,6 +50,14 @@ public interface MeetingStore {
 
     void deleteStream(String name) throws IOException;
 
+    /**
+     * Reserves what a running node needs, such as a connection, without blocking. The node closes the result once. All
+     * other methods also work without a reservation.
+     */
+    default AutoCloseable reserve() {
+        return () -> {};
+    }
+
     /** Returns whether each request costs money, so that the node should send few and large requests. */
     default boolean billsRequests() {
         return false;

@@ -15,6 +15,7 @@ import io.elastickv.api.FencedLock;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.MeetingPlaceWait;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -72,10 +73,32 @@ final class BusyApplicationIT {
     }
 
     @Test
+    void aWriteIsShippedWhileTheCallerHoldsTheRestOfAnyPool() throws SQLException {
+        JdbcConnectionPool pool = JdbcConnectionPool.create(url(), "sa", "");
+        try (DisposableCluster cluster = new DisposableCluster(
+                root,
+                builder -> builder.shards(1)
+                        .meetingPlace(MeetingPlace.jdbc(pool))
+                        .waitForMeetingPlace(MeetingPlaceWait.ALWAYS))) {
+            KeyValueStore store = cluster.startReady(1).get(0).store().withTimeout(PATIENCE);
+            try (Connection held = pool.getConnection()) {
+                pool.setMaxConnections(1);
+                store.put(KEY, KEY);
+                cluster.stop(cluster.running());
+                assertThat(held.isClosed()).isFalse();
+            }
+            await().until(() -> pool.getActiveConnections() == 0);
+        } finally {
+            pool.dispose();
+        }
+    }
+
+    @Test
     void aCallerWithTheOnlyConnectionOfAnotherPoolGivesWayToTheSurvivor() throws SQLException {
         JdbcConnectionPool pool = JdbcConnectionPool.create(url(), "sa", "");
         pool.setMaxConnections(1);
         JdbcConnectionPool otherPool = JdbcConnectionPool.create(url(), "sa", "");
+        otherPool.setMaxConnections(1); // A kept connection would outlive the pool.
         try (DisposableCluster cluster = new DisposableCluster(root, builder -> builder.shards(1))) {
             ElastickvNode survivor = cluster.start(builder -> builder.meetingPlace(MeetingPlace.jdbc(pool)));
             survivor.awaitReady(PATIENCE);

@@ -8,12 +8,14 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.zaxxer.hikari.HikariDataSource;
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.MeetingPlace.Entry;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.meeting.ChildJvm;
 import io.elastickv.embedded.meeting.DatabaseServer;
 import io.elastickv.embedded.meeting.MeetingPlaceContract;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
+import java.nio.file.NoSuchFileException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -73,13 +75,13 @@ abstract class JdbcContract extends MeetingPlaceContract {
         return pool;
     }
 
-    private HikariDataSource pool(String url) {
+    HikariDataSource pool(String url) {
         HikariDataSource pool = newPool(url);
         pools.add(pool);
         return pool;
     }
 
-    private void execute(List<String> statements) throws SQLException {
+    void execute(List<String> statements) throws SQLException {
         try (Connection connection = DriverManager.getConnection(server.jdbcUrl());
                 Statement statement = connection.createStatement()) {
             for (String sql : statements) {
@@ -243,6 +245,37 @@ abstract class JdbcContract extends MeetingPlaceContract {
         assertThat(read(place, "backup")).isEqualTo(bytes(10));
         place.deleteStream("backup");
         assertThat(place.streams()).isEmpty();
+
+        execute(List.of("REVOKE DELETE ON elastickv_streams FROM app"));
+        assertThatIOException()
+                .isThrownBy(() -> place.deleteStream("backup"))
+                .withMessageContaining("privilege DELETE on the table elastickv_streams");
+    }
+
+    @Test
+    void aStreamWithAMissingOrShortChunkIsNotWhole() throws Exception {
+        MeetingPlace place = open();
+        MeetingStore store = ((MeetingStore.Holder) place).store();
+        List<String> damaged = List.of("first", "last", "short", "length");
+        for (String name : damaged) {
+            write(place, name, bytes(500_010));
+        }
+        write(place, "empty", bytes(0));
+        write(place, "whole", bytes(1_000_000));
+        execute(List.of(
+                "DELETE FROM elastickv_streams WHERE name = 'first' AND chunk = 0",
+                "DELETE FROM elastickv_streams WHERE name = 'last' AND chunk = 1",
+                "UPDATE elastickv_streams SET content = SUBSTRING(content, 2) WHERE name = 'short' AND chunk = 1",
+                "UPDATE elastickv_streams SET stream_length = 500001 WHERE name = 'length' AND chunk = 0"));
+
+        assertThat(store.wholeStreams()).containsExactlyInAnyOrder("empty", "whole");
+        for (String name : damaged) {
+            assertThatIOException().isThrownBy(() -> read(place, name)).isInstanceOf(NoSuchFileException.class);
+        }
+
+        // The log now seems too large for MySQL to measure its chunks.
+        execute(List.of("UPDATE elastickv_streams SET stream_length = 1000000000 WHERE name = 'short'"));
+        assertThat(store.wholeStreams()).containsExactlyInAnyOrder("empty", "whole");
     }
 
     @Test

@@ -16,10 +16,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.postgresql.ds.PGSimpleDataSource;
 
 @Tag("ci")
 final class PostgresMeetingPlaceIT extends JdbcContract {
@@ -53,37 +53,48 @@ final class PostgresMeetingPlaceIT extends JdbcContract {
     }
 
     @Test
-    void aConnectionBesideAnExhaustedPoolIsReusedReplacedAndClosed() throws IOException, SQLException {
-        List<Connection> opened = new CopyOnWriteArrayList<>();
-        PGSimpleDataSource driver = new PGSimpleDataSource() {
-            @Override
-            public Connection getConnection() throws SQLException {
-                Connection connection = super.getConnection();
-                opened.add(connection);
-                return connection;
-            }
-        };
-        driver.setUrl(server.jdbcUrl());
-        try (HikariDataSource pool = new HikariDataSource()) {
-            pool.setDataSource(driver);
-            pool.setMaximumPoolSize(1);
-            MeetingPlace place = MeetingPlace.jdbc(pool);
-            try (Connection held = pool.getConnection()) {
-                opened.clear();
-                for (int i = 0; i < 100; i++) {
-                    place.read("cluster");
-                }
-                assertThat(opened).hasSizeBetween(1, 10);
+    void aCommitWhoseWaitForTheStandbyIsCanceledIsNeitherAcknowledgedNorRead() throws Exception {
+        HikariDataSource pool =
+                pool(server.jdbcUrl() + "&options=-c%20client_min_messages=error%20-c%20synchronous_commit=off");
+        MeetingPlace place = MeetingPlace.jdbc(pool);
+        place.compareAndSet("cluster", null, "durable");
+        MeetingPlace.Entry durable = place.read("cluster").orElseThrow();
+        execute(List.of("ALTER SYSTEM SET synchronous_standby_names = 'absent'"));
+        // Unlike a reload, a restart leaves no session with the old setting.
+        server.stop();
+        server.start();
+        pool.getHikariPoolMXBean().softEvictConnections();
+        try {
+            execute(List.of("CHECKPOINT")); // The checkpointer publishes the setting when it starts.
+            assertThat(place.read("cluster")).contains(durable);
 
-                opened.get(opened.size() - 1).close();
-                // The read that finds the broken connection may fail, but the next read must not.
-                catchThrowable(() -> place.read("cluster"));
-                assertThat(place.read("cluster")).isEmpty();
-            }
-            for (Connection spare : opened) {
-                await().until(() -> place.read("cluster").isEmpty() && spare.isClosed());
-            }
+            assertFailsWhenCanceled(() -> place.compareAndSet("cluster", durable, "local"));
+            assertFailsWhenCanceled(() -> place.compareAndSet("new", null, "local"));
+            assertFailsWhenCanceled(() -> write(place, "segment", bytes(10)));
+            assertFailsWhenCanceled(() -> place.read("cluster"));
+            assertFailsWhenCanceled(() -> open().read("cluster"));
+
+            String readOnly = server.jdbcUrl() + "&options=-c%20default_transaction_read_only=on";
+            assertThat(MeetingPlace.jdbc(pool(readOnly)).read("cluster")).isPresent();
+        } finally {
+            execute(List.of("ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()"));
         }
+        assertThat(place.read("cluster").orElseThrow().text()).isEqualTo("local");
+        try (Connection connection = pool.getConnection();
+                ResultSet row = connection.createStatement().executeQuery("SHOW synchronous_commit")) {
+            assertThat(row.next()).isTrue();
+            assertThat(row.getString(1)).isEqualTo("off");
+        }
+    }
+
+    private void assertFailsWhenCanceled(ThrowingCallable call) throws Exception {
+        FutureTask<Throwable> failure = new FutureTask<>(() -> catchThrowable(call));
+        new Thread(failure).start();
+        await().until(() -> {
+            execute(List.of("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"));
+            return failure.isDone();
+        });
+        assertThat(failure.get()).isInstanceOf(IOException.class).hasMessageContaining("synchronous standby");
     }
 
     @Test

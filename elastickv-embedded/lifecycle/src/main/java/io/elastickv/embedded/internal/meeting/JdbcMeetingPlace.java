@@ -13,9 +13,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +32,16 @@ public final class JdbcMeetingPlace implements MeetingStore {
     /** Keeps each deletion far below the query timeout. */
     private static final int CHUNKS_PER_DELETION = 64;
 
+    private static final long MEASURED_BYTES = 32L << 20;
     private static final int MAX_KEY_LENGTH = 255;
     private static final String WHERE = " WHERE cluster_name = ? AND name = ?";
 
     private final SqlStatements statements;
     private final String clusterName;
     private final String cluster;
+
+    /** The last version of each record that a clean commit has proved durable. */
+    private final Map<String, String> confirmed = new ConcurrentHashMap<>();
 
     public JdbcMeetingPlace(DataSource dataSource, String clusterName) {
         this.statements = new SqlStatements(Objects.requireNonNull(dataSource, "dataSource"));
@@ -71,22 +77,48 @@ public final class JdbcMeetingPlace implements MeetingStore {
     }
 
     @Override
+    public AutoCloseable reserve() {
+        return statements.reserve();
+    }
+
+    /** Returns only a durable record, because nodes also act on decisions that they have merely read. */
+    @Override
     public Optional<Entry> read(String name) throws IOException {
-        return statements.run(
-                "SELECT content, version FROM elastickv_records" + WHERE,
-                List.of(cluster, MeetingPlaceInput.checkName(name)),
-                statement -> {
-                    try (ResultSet row = statement.executeQuery()) {
-                        Optional<Entry> entry = row.next()
-                                ? Optional.of(new Entry(row.getString(1), row.getString(2)))
-                                : Optional.empty();
-                        if (entry.isPresent() && row.next()) {
-                            throw new SQLException("the table elastickv_records has several rows for one record. Keep"
-                                    + " the row with the highest revision, and add the table's primary key");
-                        }
-                        return entry;
-                    }
-                });
+        List<String> key = List.of(cluster, MeetingPlaceInput.checkName(name));
+        Optional<Row> row = statements.query(
+                dialect -> selectRecord(dialect == SqlDialect.POSTGRESQL ? CleanCommits.MUST_CONFIRM : "FALSE"),
+                key,
+                JdbcMeetingPlace::row);
+        if (row.isPresent()
+                && row.get().mustConfirm()
+                && !row.get().entry().version().equals(confirmed.get(name))) {
+            // The lock blocks no update. It is logged after the row, so its commit waits until the standby has the row.
+            row = statements.query(selectRecord("FALSE, " + CleanCommits.SETTINGS) + " FOR KEY SHARE", key, query -> {
+                Optional<Row> locked = row(query);
+                CleanCommits.check(query);
+                return locked;
+            });
+            row.ifPresent(durable -> confirmed.put(name, durable.entry().version()));
+        }
+        return row.map(Row::entry);
+    }
+
+    private static String selectRecord(String moreColumns) {
+        return "SELECT content, version, " + moreColumns + " FROM elastickv_records" + WHERE;
+    }
+
+    private static Optional<Row> row(PreparedStatement query) throws SQLException {
+        try (ResultSet rows = query.executeQuery()) {
+            if (!rows.next()) {
+                return Optional.empty();
+            }
+            Row row = new Row(new Entry(rows.getString(1), rows.getString(2)), rows.getBoolean(3));
+            if (rows.next()) {
+                throw new SQLException("the table elastickv_records has several rows for one record. Keep"
+                        + " the row with the highest revision, and add the table's primary key");
+            }
+            return Optional.of(row);
+        }
     }
 
     @Override
@@ -99,7 +131,11 @@ public final class JdbcMeetingPlace implements MeetingStore {
         MeetingPlaceInput.checkName(name);
         MeetingPlaceInput.checkText(text);
         String version = UUID.randomUUID().toString();
-        return write(name, expected, text, version) ? Optional.of(new Entry(text, version)) : Optional.empty();
+        if (!write(name, expected, text, version)) {
+            return Optional.empty();
+        }
+        confirmed.put(name, version);
+        return Optional.of(new Entry(text, version));
     }
 
     private boolean write(String name, @Nullable Entry expected, String text, String version) throws IOException {
@@ -109,19 +145,9 @@ public final class JdbcMeetingPlace implements MeetingStore {
                     List.of(version, text, cluster, name, expected.version()));
             return rows == 1;
         }
-        return statements.runWithPrimaryKey(
+        return statements.insertRecord(
                 "INSERT INTO elastickv_records (cluster_name, name, version, content) VALUES (?, ?, ?, ?)",
-                List.of(cluster, name, version, text),
-                statement -> {
-                    try {
-                        return statement.executeUpdate() == 1;
-                    } catch (SQLException e) {
-                        if (SqlDialect.isDuplicateKey(e)) {
-                            return false;
-                        }
-                        throw e;
-                    }
-                });
+                List.of(cluster, name, version, text));
     }
 
     @Override
@@ -133,11 +159,10 @@ public final class JdbcMeetingPlace implements MeetingStore {
         do {
             byte[] content = new byte[(int) Math.min(left, CHUNK_BYTES)];
             MeetingPlaceInput.readFully(data, content, content.length);
-            statements.run(
+            statements.update(
                     "INSERT INTO elastickv_streams (cluster_name, name, chunk, stream_length, content)"
                             + " VALUES (?, ?, ?, ?, ?)",
-                    List.of(cluster, name, chunks++, length, content),
-                    PreparedStatement::executeUpdate);
+                    List.of(cluster, name, chunks++, length, content));
             left -= content.length;
         } while (left > 0);
         if (chunks > 1 && aggregate("COUNT(*)", name) != chunks) {
@@ -152,7 +177,7 @@ public final class JdbcMeetingPlace implements MeetingStore {
 
     @Override
     public List<String> streams() throws IOException {
-        return statements.run(
+        return statements.query(
                 "SELECT DISTINCT name FROM elastickv_streams WHERE cluster_name = ?",
                 List.of(cluster),
                 JdbcMeetingPlace::names);
@@ -160,11 +185,22 @@ public final class JdbcMeetingPlace implements MeetingStore {
 
     @Override
     public List<String> wholeStreams() throws IOException {
-        return statements.run(
-                "SELECT name FROM elastickv_streams WHERE cluster_name = ? GROUP BY name"
+        // InnoDB reads a whole value in order to measure it, so MySQL only counts the chunks of a large log.
+        boolean isSmall = statements.query(
+                "SELECT SUM(stream_length) FROM elastickv_streams WHERE cluster_name = ? AND chunk = 0",
+                List.of(cluster),
+                query -> {
+                    try (ResultSet row = query.executeQuery()) {
+                        return row.next() && row.getDouble(1) <= MEASURED_BYTES;
+                    }
+                });
+        return statements.query(
+                dialect -> "SELECT name FROM elastickv_streams WHERE cluster_name = ? GROUP BY name"
                         + " HAVING MIN(chunk) = 0 AND MAX(chunk) + 1 = COUNT(*)"
                         + " AND MIN(stream_length) = MAX(stream_length)"
-                        + " AND SUM(OCTET_LENGTH(content)) = MAX(stream_length)",
+                        + (dialect != SqlDialect.MYSQL || isSmall
+                                ? " AND SUM(OCTET_LENGTH(content)) = MAX(stream_length)"
+                                : " AND COUNT(*) * " + CHUNK_BYTES + " >= MAX(stream_length)"),
                 List.of(cluster),
                 JdbcMeetingPlace::names);
     }
@@ -183,24 +219,22 @@ public final class JdbcMeetingPlace implements MeetingStore {
     public void deleteStream(String name) throws IOException {
         MeetingPlaceInput.checkName(name);
         // Most streams are short enough for one statement.
-        int deleted = statements.run(
+        int deleted = statements.update(
                 "DELETE FROM elastickv_streams" + WHERE + " AND chunk < ? AND stream_length <= ?",
-                List.of(cluster, name, CHUNKS_PER_DELETION, (long) CHUNKS_PER_DELETION * CHUNK_BYTES),
-                PreparedStatement::executeUpdate);
+                List.of(cluster, name, CHUNKS_PER_DELETION, (long) CHUNKS_PER_DELETION * CHUNK_BYTES));
         if (deleted > 0) {
             return;
         }
         for (int end = aggregate("MAX(chunk) + 1", name); end > 0; end -= CHUNKS_PER_DELETION) {
-            statements.run(
+            statements.update(
                     "DELETE FROM elastickv_streams" + WHERE + " AND chunk >= ?",
-                    List.of(cluster, name, end - CHUNKS_PER_DELETION),
-                    PreparedStatement::executeUpdate);
+                    List.of(cluster, name, end - CHUNKS_PER_DELETION));
         }
     }
 
     /** Evaluates an expression over the chunks of a stream, and returns 0 for NULL. */
     private int aggregate(String expression, String name) throws IOException {
-        return statements.run(
+        return statements.query(
                 "SELECT " + expression + " FROM elastickv_streams" + WHERE, List.of(cluster, name), statement -> {
                     try (ResultSet row = statement.executeQuery()) {
                         return row.next() ? row.getInt(1) : 0;
@@ -209,7 +243,7 @@ public final class JdbcMeetingPlace implements MeetingStore {
     }
 
     private Chunk chunk(String name, int index) throws IOException {
-        Optional<Chunk> chunk = statements.run(
+        Optional<Chunk> chunk = statements.query(
                 "SELECT stream_length, content FROM elastickv_streams" + WHERE + " AND chunk = ?",
                 List.of(cluster, name, index),
                 statement -> {
@@ -235,6 +269,8 @@ public final class JdbcMeetingPlace implements MeetingStore {
     public String toString() {
         return "database (cluster \"" + clusterName + "\")";
     }
+
+    private record Row(Entry entry, boolean mustConfirm) {}
 
     private record Chunk(int index, long streamLength, byte[] content) {}
 

@@ -63,6 +63,11 @@ enum SqlDialect {
                 : List.of();
     }
 
+    /** Completes a statement that changes rows. */
+    String change(String sql) {
+        return this == POSTGRESQL ? sql + " RETURNING " + CleanCommits.SETTINGS : sql;
+    }
+
     /** Returns whether a statement can see uncommitted rows. In MySQL, a write locks the rows that it reads. */
     boolean allowsDirtyReads(String sql) {
         return this == H2 || (this == MYSQL && sql.startsWith("SELECT"));

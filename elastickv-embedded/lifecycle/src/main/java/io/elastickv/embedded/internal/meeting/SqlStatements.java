@@ -7,6 +7,9 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,9 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs single statements on the application's data source, and creates the tables when they are missing.
  *
- * <p>Each statement borrows a connection and runs in auto-commit mode. A paused process therefore holds no lock in the
- * database, and every query sees all earlier commits at any isolation level. The connection gets its settings back
- * afterwards, because not every pool resets them.
+ * <p>Each statement runs in auto-commit mode. A paused process therefore holds no lock in the database, and every query
+ * sees all earlier commits at any isolation level. The connection gets its settings back afterwards, because not every
+ * pool resets them.
  */
 final class SqlStatements {
 
@@ -34,6 +37,11 @@ final class SqlStatements {
         T apply(PreparedStatement statement) throws SQLException;
     }
 
+    /** An execution that depends on the database product. */
+    private interface DialectExecution<T> {
+        T apply(SqlDialect dialect, PreparedStatement statement) throws SQLException;
+    }
+
     /** Restores a setting. */
     private interface Reset extends AutoCloseable {
         @Override
@@ -41,6 +49,7 @@ final class SqlStatements {
     }
 
     private final Connections connections;
+    private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
     /** When the last {@link #update} succeeded. */
     private volatile long updatedNanos = System.nanoTime() - STREAK_NANOS;
@@ -59,24 +68,37 @@ final class SqlStatements {
         }
     }
 
-    <T> T run(String sql, List<?> parameters, Execution<T> execution) throws IOException {
-        return run(sql, parameters, execution, false);
+    AutoCloseable reserve() {
+        return connections.reserve();
+    }
+
+    <T> T query(String sql, List<?> parameters, Execution<T> execution) throws IOException {
+        return query(dialect -> sql, parameters, execution);
+    }
+
+    <T> T query(Function<SqlDialect, String> sql, List<?> parameters, Execution<T> execution) throws IOException {
+        return run(sql, parameters, (dialect, statement) -> execution.apply(statement), false);
     }
 
     /**
-     * Runs an update, and returns the number of changed rows. The driver's query timer wakes a thread for each
-     * statement, so only the network timeout limits an update that directly follows a successful one.
+     * Runs a change, and returns the number of changed rows once they are durable. The driver's query timer wakes a
+     * thread for each statement, so only the network timeout limits a change that directly follows a successful one.
      */
     int update(String sql, List<?> parameters) throws IOException {
         boolean inStreak = System.nanoTime() - updatedNanos < STREAK_NANOS;
-        int rows = run(sql, parameters, statement -> {
+        DialectExecution<Integer> change = (dialect, statement) -> {
             if (inStreak && hasNetworkTimeout(statement.getConnection())) {
                 statement.setQueryTimeout(0);
             }
-            return statement.executeUpdate();
-        });
+            return commit(dialect, statement);
+        };
+        int rows = run(dialect -> dialect.change(sql), parameters, change, false);
         updatedNanos = System.nanoTime();
         return rows;
+    }
+
+    private static int commit(SqlDialect dialect, PreparedStatement statement) throws SQLException {
+        return dialect == SqlDialect.POSTGRESQL ? CleanCommits.update(statement) : statement.executeUpdate();
     }
 
     private static boolean hasNetworkTimeout(Connection connection) throws SQLException {
@@ -87,12 +109,30 @@ final class SqlStatements {
         }
     }
 
-    /** Runs the insertion of a record, which relies on the primary key to reject a duplicate. */
-    <T> T runWithPrimaryKey(String sql, List<?> parameters, Execution<T> execution) throws IOException {
-        return run(sql, parameters, execution, true);
+    /** Runs the insertion of a record, and returns false if the primary key rejects a duplicate. */
+    boolean insertRecord(String sql, List<?> parameters) throws IOException {
+        DialectExecution<Boolean> insertion = (dialect, statement) -> {
+            try {
+                return commit(dialect, statement) == 1;
+            } catch (SQLException e) {
+                if (SqlDialect.isDuplicateKey(e)) {
+                    return false;
+                }
+                throw e;
+            }
+        };
+        // A restore adds the primary key after the rows. This clause makes the insertion fail until then.
+        String guarded = sql + " ON CONFLICT (cluster_name, name) DO NOTHING";
+        return run(
+                dialect -> dialect.change(dialect == SqlDialect.POSTGRESQL ? guarded : sql),
+                parameters,
+                insertion,
+                true);
     }
 
-    private <T> T run(String sql, List<?> parameters, Execution<T> execution, boolean needsKey) throws IOException {
+    private <T> T run(
+            Function<SqlDialect, String> sql, List<?> parameters, DialectExecution<T> execution, boolean needsKey)
+            throws IOException {
         try {
             return connections.use(connection -> runOn(connection, sql, parameters, execution, needsKey));
         } catch (SQLException | RuntimeException e) {
@@ -100,21 +140,23 @@ final class SqlStatements {
         }
     }
 
-    private <T> T runOn(Connection connection, String sql, List<?> parameters, Execution<T> execution, boolean needsKey)
+    private <T> T runOn(
+            Connection connection,
+            Function<SqlDialect, String> text,
+            List<?> parameters,
+            DialectExecution<T> execution,
+            boolean needsKey)
             throws SQLException, IOException {
         try (Reset timeout = limitNetworkWait(connection);
                 Reset autoCommit = enableAutoCommit(connection)) {
             SqlDialect dialect = SqlDialect.of(connection);
-            connections.inspect(connection);
+            String sql = text.apply(dialect);
             try (Reset isolation = dialect.allowsDirtyReads(sql) ? preventDirtyReads(connection) : () -> {}) {
                 if (needsKey && dialect == SqlDialect.H2) {
                     awaitPrimaryKeys(connection);
                 }
-                // A restore adds the primary key after the rows. This clause makes the insertion fail until then.
-                String guard = needsKey && dialect == SqlDialect.POSTGRESQL
-                        ? " ON CONFLICT (cluster_name, name) DO NOTHING"
-                        : "";
-                return runWithTables(connection, dialect, sql + guard, parameters, execution);
+                return runWithTables(
+                        connection, dialect, sql, parameters, statement -> execution.apply(dialect, statement));
             }
         }
     }
@@ -136,7 +178,7 @@ final class SqlStatements {
         }
     }
 
-    private static <T> T runWithTables(
+    private <T> T runWithTables(
             Connection connection, SqlDialect dialect, String sql, List<?> parameters, Execution<T> execution)
             throws SQLException, IOException {
         try {
@@ -159,7 +201,7 @@ final class SqlStatements {
             try {
                 execute(connection, tuning, List.of(), PreparedStatement::execute);
             } catch (SQLException e) {
-                LOG.debug("cannot tune the tables, which work with their defaults too", e);
+                reportOnce("the tables keep their compression, which slows large writes down", e);
             }
         }
         try {
@@ -172,12 +214,22 @@ final class SqlStatements {
                 e.addSuppressed(creationFailure);
             }
             throw new IOException(
-                    "The tables of the meeting place are missing or not accessible ("
-                            + (creationFailure == null ? e : creationFailure).getMessage()
+                    "The meeting place needs " + privilegeFor(sql) + ", but the privilege or the table is missing ("
+                            + e.getMessage()
+                            + (creationFailure == null
+                                    ? ""
+                                    : "; creating the tables failed: " + creationFailure.getMessage())
                             + "). Create the tables with these statements, and grant SELECT, INSERT, UPDATE and DELETE"
                             + " on them to the application's user: " + String.join("; ", dialect.tables()) + ";",
                     e);
         }
+    }
+
+    /** A change also needs SELECT if it has a condition. */
+    private static String privilegeFor(String sql) {
+        String verb = sql.substring(0, sql.indexOf(' '));
+        String table = sql.contains("elastickv_records") ? "elastickv_records" : "elastickv_streams";
+        return "the privilege " + verb + " on the table " + table + (verb.equals("SELECT") ? "" : ", besides SELECT");
     }
 
     private static <T> T execute(Connection connection, String sql, List<?> parameters, Execution<T> execution)
@@ -204,14 +256,20 @@ final class SqlStatements {
         return () -> statement.setQueryTimeout(previous);
     }
 
-    private static Reset limitNetworkWait(Connection connection) throws SQLException {
+    private Reset limitNetworkWait(Connection connection) throws SQLException {
         try {
             int previous = connection.getNetworkTimeout();
             connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
             return () -> connection.setNetworkTimeout(Runnable::run, previous);
         } catch (SQLFeatureNotSupportedException e) {
-            LOG.debug("the JDBC driver has no network timeout, so only the query timeout applies", e);
+            reportOnce("the JDBC driver has no network timeout, so only the query timeout applies", e);
             return () -> {};
+        }
+    }
+
+    private void reportOnce(String limitation, SQLException cause) {
+        if (reported.add(limitation)) {
+            LOG.info("in the meeting place, {}: {}", limitation, cause.getMessage());
         }
     }
 
