@@ -28,6 +28,8 @@ import org.springframework.util.unit.DataSize;
  *     meeting place or dns.
  * @param meetingPlace Where the nodes find each other and keep a copy of the data: jdbc for the application's
  *     DataSource, s3://bucket/prefix, or the path of a shared directory.
+ * @param meetingPlaceUrl JDBC URL that meeting-place=jdbc uses instead of the application's DataSource, for example to
+ *     bypass PgBouncer. Unless the URL names a user, the user and the password of spring.datasource apply.
  * @param clusterName Name that distinguishes the clusters that meet in one database. Default: default.
  * @param backup Settings of the older states in the meeting place.
  * @param waitForMeetingPlace When a write is acknowledged only after it is stored in the meeting place. With
@@ -87,6 +89,7 @@ record ElastickvProperties(
         @DefaultValue("true") boolean enabled,
         boolean disposable,
         @Nullable String meetingPlace,
+        @Nullable String meetingPlaceUrl,
         @Nullable String clusterName,
         @Nullable Backup backup,
         @Nullable MeetingPlaceWait waitForMeetingPlace,

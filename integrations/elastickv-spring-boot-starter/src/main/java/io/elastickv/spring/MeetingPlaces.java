@@ -16,6 +16,7 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.NamedBeanHolder;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
@@ -41,12 +42,16 @@ final class MeetingPlaces implements DisposableBean {
      *
      * @throws IllegalArgumentException if the configuration is invalid or ambiguous
      */
-    Optional<MeetingPlace> find(@Nullable String property, @Nullable String clusterName) {
+    Optional<MeetingPlace> find(@Nullable String property, @Nullable String url, @Nullable String clusterName) {
         String location = property == null ? "" : property.strip();
         boolean jdbc = isDatabase(property);
         if (clusterName != null && !jdbc) {
             throw new IllegalArgumentException("cluster-name applies only to meeting-place=jdbc. In a bucket or a"
                     + " directory, give each cluster its own path instead.");
+        }
+        String ownUrl = url == null ? "" : url.strip();
+        if (!ownUrl.isEmpty() && !jdbc) {
+            throw new IllegalArgumentException("meeting-place-url applies only to meeting-place=jdbc");
         }
         if (location.isEmpty()) {
             Optional<MeetingPlace> bean = use(MeetingPlace.class);
@@ -60,7 +65,7 @@ final class MeetingPlaces implements DisposableBean {
                     "meeting-place is set, and the application also has a MeetingPlace bean; remove one of them");
         }
         if (jdbc) {
-            return Optional.of(database(clusterName));
+            return Optional.of(database(ownUrl.isEmpty() ? applicationPool() : ownPool(ownUrl), clusterName));
         }
         return Optional.of(StringUtils.startsWithIgnoreCase(location, "s3:") ? bucket(location) : directory(location));
     }
@@ -69,10 +74,19 @@ final class MeetingPlaces implements DisposableBean {
         return property != null && property.strip().equalsIgnoreCase("jdbc");
     }
 
-    private MeetingPlace database(@Nullable String clusterName) {
-        DataSource source = use(DataSource.class)
+    private DataSource applicationPool() {
+        return use(DataSource.class)
                 .orElseThrow(() -> new IllegalArgumentException("meeting-place=jdbc needs a DataSource bean, but the"
                         + " application has none. Add spring-boot-starter-jdbc, and set spring.datasource.url."));
+    }
+
+    private DataSource ownPool(String url) {
+        DataSource pool = MeetingPlacePool.create(url, beans.getBean(Environment.class), beans.getBeanClassLoader());
+        closer = () -> MeetingPlacePool.close(pool);
+        return pool;
+    }
+
+    private MeetingPlace database(DataSource source, @Nullable String clusterName) {
         DatabaseInitializers.run(beans);
         return clusterName == null ? MeetingPlace.jdbc(source) : MeetingPlace.jdbc(source, clusterName);
     }

@@ -72,7 +72,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
             warnOfUnresolvedNames();
         }
         Elastickv builder = properties.toBuilder();
-        meetingPlaces.find(properties.meetingPlace(), properties.clusterName()).ifPresent(builder::meetingPlace);
+        meetingPlaces
+                .find(properties.meetingPlace(), properties.meetingPlaceUrl(), properties.clusterName())
+                .ifPresent(builder::meetingPlace);
         customize(builder);
         if (!builder.isUnconfigured()) {
             return startConfigured(builder);

@@ -58,7 +58,8 @@ final class TestDetection {
      * </ul>
      */
     static boolean inheritsNode(Environment environment) {
-        if (isInherited(environment, "elastickv.meeting-place")) {
+        if (isInherited(environment, "elastickv.meeting-place")
+                || isInherited(environment, "elastickv.meeting-place-url")) {
             return true;
         }
         boolean disposable = isInherited(environment, "elastickv.disposable")

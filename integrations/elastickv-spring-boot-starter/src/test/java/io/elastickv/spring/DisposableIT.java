@@ -11,6 +11,10 @@ import io.elastickv.s3.S3MeetingPlace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -164,6 +168,55 @@ class DisposableIT {
     }
 
     @Test
+    void anOwnUrlGetsTheCredentialsOfTheApplicationAndAPoolThatClosesAfterTheNode() throws SQLException {
+        String own = url() + "-own";
+        try (Connection admin = DriverManager.getConnection(own, "shop", "secret")) {
+            inDatabase()
+                    .withPropertyValues(
+                            "elastickv.meeting-place-url=" + own,
+                            "spring.datasource.username=shop",
+                            "spring.datasource.password=secret")
+                    .run(context -> store(context).put(KEY, KEY));
+
+            ResultSet row = admin.createStatement()
+                    .executeQuery("SELECT content,"
+                            + " (SELECT COUNT(*) FROM information_schema.sessions)"
+                            + " FROM elastickv_records WHERE name = 'cluster'");
+            assertThat(row.next()).isTrue();
+            assertThat(row.getString(1)).contains("state=STOPPED");
+            assertThat(row.getInt(2)).isOne();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    @ExtendWith(OutputCaptureExtension.class)
+    void aStarvedMeetingPlaceNamesThePropertyForAnOwnUrl(CapturedOutput log) {
+        JdbcConnectionPool pool = JdbcConnectionPool.create(url(), "sa", "");
+        pool.setMaxConnections(1);
+        disposable.withBean(MeetingPlace.class, () -> MeetingPlace.jdbc(pool)).run(context -> {
+            try (Connection held = pool.getConnection()) {
+                await().atMost(PATIENCE).until(() -> log.getAll().contains("set elastickv.meeting-place-url"));
+                assertThat(held.isClosed()).isFalse();
+            }
+        });
+        pool.dispose();
+    }
+
+    @Test
+    void aTestDoesNotUseTheUrlOfProduction() throws IOException {
+        Path file = Files.createDirectories(directory.resolve("target/classes")).resolve("application.properties");
+        Files.writeString(file, "elastickv.meeting-place-url=jdbc:h2:mem:production");
+        inDatabase()
+                .withPropertyValues(
+                        SpringBootTestContextBootstrapper.class.getName() + "=true",
+                        "spring.config.location=" + file.toUri())
+                .withInitializer(new ConfigDataApplicationContextInitializer())
+                .run(context ->
+                        assertThat(context.getBean(ElastickvNode.class).name()).isEqualTo("dev"));
+    }
+
+    @Test
     void aTestDoesNotUseTheMeetingPlaceOfProduction() throws IOException {
         Path place = directory.resolve("place");
         Path file = Files.createDirectories(directory.resolve("target/classes")).resolve("application.properties");
@@ -191,6 +244,7 @@ class DisposableIT {
             meeting-place=s3://user:hunter2@bucket/${UNSET} | not a valid URI
             meeting-place=s3:bucket                        | s3://bucket/prefix
             meeting-place=                                 | meetingPlace
+            meeting-place-url=jdbc:h2:a;PASSWORD=hunter2   | applies only to meeting-place=jdbc
             cluster-name=shop                              | applies only to meeting-place=jdbc
             """)
     void aBadMeetingPlaceFailsTheStart(String property, String advice) {
@@ -206,6 +260,7 @@ class DisposableIT {
     @CsvSource({
         "backup.interval=0s, backups",
         "backup.retained=0, backups",
+        "meeting-place-url=postgres://db, must be a JDBC URL",
         "await-cluster=-1s, await-cluster must not be negative",
         "hand-over-timeout=-1s, handOverTimeout",
         "cluster-name=${UNSET}, unresolved placeholder"
