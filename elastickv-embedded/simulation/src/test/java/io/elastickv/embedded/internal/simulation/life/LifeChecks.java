@@ -142,12 +142,14 @@ final class LifeChecks {
         Set<String> backups = database.values("backup").stream()
                 .map(line -> line.split(" ")[0])
                 .collect(Collectors.toSet());
+        Set<String> kept = life.log.read().streams();
         boolean clean = database.values("instance").size() == life.instances.size()
                 && database.values("lost").isEmpty()
                 && database.lines().containsAll(List.of("rollCall=0", "accepted=false", "founder=", "upload="))
                 && (life.shipsLog() ? life.log.isRestorable() : !backups.isEmpty())
                 && database.streams.keySet().containsAll(backups)
-                && database.streams.size() <= backups.size() + life.log.neededStreams();
+                && database.streams.keySet().stream()
+                        .allMatch(name -> backups.contains(name) || kept.contains(name) || name.startsWith("check-"));
         return clean ? null : database.lines() + " with the streams " + database.streams.keySet();
     }
 }

@@ -197,7 +197,8 @@ final class SimulatedDatabase {
 
         @Override
         public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
-            checkWrite(name, usedTexts.add(text));
+            // The copy of the head fences nobody, and a repair writes the same text again.
+            checkWrite(name, usedTexts.add(text) || name.equals("log-copy"));
             boolean ofCluster = name.equals("cluster");
             if (ofCluster || life.chance(10)) {
                 life.chaos.atCriticalMoment(instance);

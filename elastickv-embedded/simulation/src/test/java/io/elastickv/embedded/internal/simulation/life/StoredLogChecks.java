@@ -20,12 +20,9 @@ import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Replays the log in the meeting place at random moments, and checks it against ADR 0087. */
@@ -168,21 +165,6 @@ final class StoredLogChecks {
                 .findFirst()
                 .map(shard -> shard.store().get(slot, key.toByteArray()))
                 .map(found -> UnsafeBytes.wrap(found.value()));
-    }
-
-    /** Returns the number of streams that the log's states need. */
-    int neededStreams() {
-        Set<String> needed = new HashSet<>();
-        for (RestorePoint point : read().points()) {
-            point.base()
-                    .streams()
-                    .values()
-                    .forEach(number ->
-                            needed.add(RestorePoint.Base.streamName(point.base().name(), number)));
-            LongStream.range(point.base().firstSegment(), point.endSegment())
-                    .forEach(number -> needed.add("segment " + number));
-        }
-        return needed.size();
     }
 
     /** Stops the clients, and requires that the writes to the meeting place end too. */
