@@ -18,7 +18,8 @@ final class LogBatches {
                 downloads.environment(),
                 readers,
                 log.head.segmentNames(nextSegment, point.endSegment()),
-                name -> downloads.read(name, data -> LogItems.unwrap(name, data.readAllBytes(), ByteReader::getRest)));
+                name -> downloads.read(name, data -> LogItems.unwrap(name, data.readAllBytes(), ByteReader::getRest)),
+                items -> items.length);
         this.tail = log.endsAt(point) ? log.tail.iterator() : Collections.emptyIterator();
     }
 

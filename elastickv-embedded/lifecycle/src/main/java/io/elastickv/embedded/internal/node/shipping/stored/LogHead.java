@@ -89,7 +89,11 @@ final class LogHead implements Writable {
         List<RestorePoint> points = new ArrayList<>(retained);
         points.removeIf(point -> !history.isReadable(point));
         if (points.stream().allMatch(point -> point.base().equals(base))) {
-            history.spareState().ifPresent(spare -> points.add(0, spare));
+            history.spareState().ifPresent(spare -> {
+                // The spare takes the place of the oldest state, which remains within a period.
+                points.subList(0, Math.min(1, points.size())).clear();
+                points.add(0, spare);
+            });
         }
         present().ifPresent(points::add);
         return points;

@@ -162,7 +162,8 @@ final class LogHistory implements Writable {
             return false; // The older states are all that can be restored.
         }
         int before = head.retained.size() + closed.size();
-        pruneStates(nowMillis - retention.millis(), retention.states() - 1);
+        // While a rollback to release 0.4.0 is possible, the states do not age, as in that release.
+        pruneStates(head.hasHistory ? nowMillis - retention.millis() : Long.MIN_VALUE, retention.states() - 1);
         joinShortestPeriods();
         while (closed.size() > (retention.millis() > 0 ? 1 : 0)
                 && (closed.get(0).closedMillis() <= nowMillis - retention.millis() || isTooLarge(retention, limits))) {

@@ -102,7 +102,7 @@ public final class LogVerifier {
 
             LogVerifier verifier =
                     new LogVerifier(new Downloads(place, environment, Downloads.BRIEF, () -> true), new Pace() {});
-            ReadAhead<Long> sizes = new ReadAhead<>(environment, readers, names, verifier::verify);
+            ReadAhead<Long> sizes = new ReadAhead<>(environment, readers, names, verifier::verify, size -> 0);
             while (sizes.hasNext()) {
                 sizes.next();
             }

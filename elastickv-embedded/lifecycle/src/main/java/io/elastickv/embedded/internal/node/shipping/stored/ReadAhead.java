@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.ToIntFunction;
 
 /** Reads a few streams at once, and returns the results in order. Not thread-safe. */
 final class ReadAhead<T> {
@@ -15,17 +16,27 @@ final class ReadAhead<T> {
         T of(String name) throws IOException;
     }
 
-    /** The number of streams that are read at once. A segment can be as large as the largest command. */
-    private static final int STREAMS =
+    private static final int MAX_STREAMS =
             (int) Math.max(1, Math.min(8, Runtime.getRuntime().maxMemory() >> 27));
+    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 32;
 
     private final Environment environment;
     private final Executor readers;
     private final Iterator<String> names;
     private final Download<T> download;
+    private final ToIntFunction<T> heapBytes;
     private final Queue<CompletableFuture<T>> started = new ArrayDeque<>();
 
-    ReadAhead(Environment environment, Executor readers, List<String> names, Download<T> download) {
+    /** The number of streams to read at once, which follows the size of the last result. */
+    private long streams = 1;
+
+    ReadAhead(
+            Environment environment,
+            Executor readers,
+            List<String> names,
+            Download<T> download,
+            ToIntFunction<T> heapBytes) {
+        this.heapBytes = heapBytes;
         this.environment = environment;
         this.readers = readers;
         this.names = names.iterator();
@@ -38,10 +49,13 @@ final class ReadAhead<T> {
 
     /** Returns the next result. Blocks. */
     T next() throws IOException {
-        while (started.size() < STREAMS && names.hasNext()) {
+        while (started.size() < streams && names.hasNext()) {
             String name = names.next();
             started.add(IoTasks.start(readers, () -> download.of(name)));
         }
-        return IoTasks.join(environment, started.remove());
+        T result = IoTasks.join(environment, started.remove());
+        streams =
+                Math.min(Math.min(MAX_STREAMS, streams + 1), 1 + MAX_BYTES / Math.max(1, heapBytes.applyAsInt(result)));
+        return result;
     }
 }

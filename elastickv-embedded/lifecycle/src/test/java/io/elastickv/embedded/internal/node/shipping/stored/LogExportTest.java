@@ -175,6 +175,41 @@ final class LogExportTest {
     }
 
     @Test
+    void everyCutIsExportedAcrossBasesAndJoinedPeriods() throws IOException {
+        writer.keepHistory();
+        retention = new Retention(1, 1, 60_000, true);
+        Map<Long, Map<String, String>> states = new TreeMap<>();
+        for (int round = 0; round < 20; round++) {
+            base = writer.beginBase(0);
+            put(0, LEFT, "during base " + round);
+            states.put(millis, Map.copyOf(expected));
+            storeSnapshotOf(0);
+            publishWithSnapshotOf(1);
+            // Some batches begin in a segment that ends without a cut.
+            put(1, RIGHT, String.valueOf(round % 10).repeat(round % 10 == 3 ? 1 << 20 : 1));
+            states.put(millis, Map.copyOf(expected));
+        }
+        writer.sweep().run(() -> null);
+        assertThat(writer.log().head.history.closed).hasSize(16);
+        assertThat(SavedStateReader.spans(place)).containsExactly(new LogExport.Span(NOW + 3, millis));
+
+        place.streams.remove(base.name() + "-1"); // The spare base stands in.
+        for (Map.Entry<Long, Map<String, String>> state : states.entrySet()) {
+            expected.putAll(state.getValue());
+            checkExport(place, Instant.ofEpochMilli(state.getKey()));
+        }
+    }
+
+    @Test
+    void aLostTailRecordFailsTheExportUnlessAnEarlierTimeIsGiven() throws IOException {
+        Instant before = Instant.ofEpochMilli(millis);
+        ship(0, write(LEFT, "lost"));
+        place.records.remove("log-tail-1");
+        assertThatThrownBy(this::checkExport).hasMessageContainingAll("log-tail-1", before.toString());
+        checkExport(place, before);
+    }
+
+    @Test
     void batchesThatMoveFromTheTailToASegmentDuringTheReadAreExported() throws IOException {
         put(0, LEFT, "in the tail");
         checkExport(
@@ -295,6 +330,11 @@ final class LogExportTest {
     }
 
     private void publishWithSnapshotOf(int shard) throws IOException {
+        int bytes = storeSnapshotOf(shard);
+        writer.publish(base, new TreeMap<>(snapshots), bytes, millis, retention);
+    }
+
+    private int storeSnapshotOf(int shard) throws IOException {
         Path files = Files.createTempDirectory(directory, "checkpoint");
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         try (StateCapture state = shards.get(shard).beginCheckpoint()) {
@@ -308,6 +348,6 @@ final class LogExportTest {
         }
         place.streams.put(RestorePoint.Base.streamName(base.name(), shard), stream.toByteArray());
         snapshots.put(shard, shard);
-        writer.publish(base, new TreeMap<>(snapshots), stream.size(), millis, retention);
+        return stream.size();
     }
 }

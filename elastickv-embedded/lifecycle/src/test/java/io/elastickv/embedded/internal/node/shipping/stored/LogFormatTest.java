@@ -73,6 +73,26 @@ final class LogFormatTest {
     }
 
     @Test
+    void theSecondFormatAppendsTheHistory() throws IOException {
+        String history = "0000000000000001 02 0000000000000003 0000000000000004 05 01"
+                + "000162 01 0701 00 2a 00 0000000000000006 01 0000000000000007 0000000000000008 09 01 00"
+                + "01 000162 01";
+        LogHead head = parseHead(bytes(HEAD + history));
+        RestorePoint.Base base = new RestorePoint.Base("b", new TreeMap<>(Map.of(7, 1)), 0, 42);
+        LogPeriod period = new LogPeriod(new RestorePoint(base, 0, 6), new RestorePoint(base, 1, 7), 8, 9, true, false);
+        assertThat(head.history.closed).containsExactly(period);
+        assertThat(head.history.periods().get(1).first()).isEqualTo(new RestorePoint(head.base, 2, 3));
+        assertThat(head.history.spareState()).contains(new RestorePoint(base, 0, 1));
+        assertThat(head.history.isReadable(period.last())).isFalse();
+        assertThat(Base64.getDecoder().decode(head.toText("log").split(" ")[1])).endsWith(bytes("02" + HEAD + history));
+        Mutations.check(bytes(HEAD + history), DamagedLogException.class, LogFormatTest::parseHead);
+    }
+
+    private static LogHead parseHead(byte[] content) throws DamagedLogException {
+        return LogHead.parse("log", new MeetingStore.Entry(LogItems.toText("log", 2, out -> out.putRaw(content)), ""));
+    }
+
+    @Test
     void theReaderFindsEveryField() throws IOException {
         ShippedLog log = ShippedLog.read(place);
         assertThat(ByteWriter.encode(log.head)).isEqualTo(bytes(HEAD));

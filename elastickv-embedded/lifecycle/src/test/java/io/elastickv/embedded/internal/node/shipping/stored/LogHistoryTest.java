@@ -1,0 +1,113 @@
+package io.elastickv.embedded.internal.node.shipping.stored;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.shared.MeetingStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Checks which states the log keeps, on a clock that counts minutes. */
+final class LogHistoryTest {
+    private static final long MINUTE = 60_000;
+
+    private final MemoryPlace place = new MemoryPlace();
+    private Retention retention = Retention.of(Duration.ofMinutes(15), 4, null);
+    private ShippedLogWriter writer;
+    private long now = MINUTE;
+
+    @BeforeEach
+    void startALog() throws IOException {
+        writer = ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, false);
+        writer.keepHistory();
+        writer.restart("c", Map.of(), false, now);
+        writeBase(1);
+    }
+
+    private void writeBase(long bytes) throws IOException {
+        ShippedLogWriter.BaseStart start = writer.beginBase(0);
+        place.streams.put(start.name() + "-1", new byte[0]);
+        writer.publish(start, new TreeMap<>(Map.of(0, 1)), bytes, now, retention);
+    }
+
+    private void passAMinute(boolean writes) throws IOException {
+        now += MINUTE;
+        if (writes) {
+            writer.retainIfDue(now, retention);
+            writer.commit(now, Map.of(), List.of());
+        }
+        if (writer.needOfBase(now, 0, retention) != BaseNeed.NONE) {
+            writeBase(1);
+        }
+        writer.expire(now, retention);
+        writer.sweep().run(() -> null);
+    }
+
+    @Test
+    void theRetentionIsCoveredAndWhatPrecedesAWriteLeavesWithinTheStatedTime() throws IOException {
+        Random random = new Random(1);
+        Map<Long, List<String>> beforeWrites = new HashMap<>();
+        boolean writes = true;
+        for (int minute = 0; minute < 5_000; minute++) {
+            writes ^= random.nextInt(writes ? 20 : 80) == 0;
+            beforeWrites.put(now + MINUTE, writes ? place.streams() : List.of());
+            passAMinute(writes);
+
+            assertThat(place.streams()).noneMatch(beforeWrites.getOrDefault(now - 106 * MINUTE, List.of())::contains);
+            assertThat(LogExport.open(place).at(Math.max(MINUTE, now - 45 * MINUTE)))
+                    .isPresent();
+            List<RestorePoint> points = writer.log().points();
+            assertThat(points).hasSizeLessThanOrEqualTo(4);
+            if (minute >= 15) {
+                Set<String> shared = new HashSet<>(place.streams());
+                points.forEach(point -> shared.retainAll(writer.log().head.streamsOf(point)));
+                assertThat(shared).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void onlyTheDefaultRetentionYieldsToHeavyWrites() throws IOException {
+        Retention usual = retention;
+        retention = Retention.of(Duration.ofMinutes(15), 4, Duration.ofMinutes(45));
+        for (int minute = 0; minute < 12; minute++) {
+            passAMinute(true);
+            writeBase(200 << 20);
+        }
+        assertThat(writer.log().head.history.closed).hasSize(12);
+        writer.expire(now, usual);
+        assertThat(writer.log().head.history.closed).hasSize(3);
+    }
+
+    @Test
+    void aSuccessorKnowsThatTheDataHasShrunk() throws IOException {
+        assertThat(writer.needOfBase(now, 100 << 20, retention)).isEqualTo(BaseNeed.NONE);
+        writer.settle();
+        writer = ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, false);
+        assertThat(writer.needOfBase(now, 50 << 20, retention)).isEqualTo(BaseNeed.SHRUNK);
+        writeBase(50 << 20);
+        assertThat(writer.needOfBase(now, 50 << 20, retention)).isEqualTo(BaseNeed.NONE);
+    }
+
+    @Test
+    void aTailRecordThatHasGoneBackIsDamage() throws IOException {
+        passAMinute(true);
+        MeetingStore.Entry old = place.records.get("log-tail-1");
+        passAMinute(true);
+        passAMinute(true);
+        assertThat(ShippedLog.read(place, Environment.SYSTEM).isCompleteFor("c"))
+                .isTrue();
+        place.records.put("log-tail-1", old);
+        assertThat(ShippedLog.read(place, Environment.SYSTEM).isCompleteFor("c"))
+                .isFalse();
+    }
+}
