@@ -99,6 +99,11 @@ final class ClusterLog implements LogOwner {
     }
 
     @Override
+    public boolean isLeaving() {
+        return context.node().view().draining().contains(context.name());
+    }
+
+    @Override
     public boolean allowsHistory() {
         return allowsHistory;
     }

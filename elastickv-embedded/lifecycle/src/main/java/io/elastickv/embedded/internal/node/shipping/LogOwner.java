@@ -17,6 +17,9 @@ public interface LogOwner extends ShippedLogWriter.Authority {
     /** Returns whether the cluster's record shuts out the releases that cannot read the log's history. */
     boolean allowsHistory();
 
+    /** Returns whether this node is being drained, so that another node will soon ship the log. */
+    boolean isLeaving();
+
     /** Is called when a verification that began at the given time has found the whole log intact. */
     void onVerified(long millis) throws IOException;
 

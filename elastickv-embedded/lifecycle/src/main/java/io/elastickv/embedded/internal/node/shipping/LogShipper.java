@@ -111,6 +111,7 @@ final class LogShipper {
             while (!Thread.currentThread().isInterrupted()) {
                 Offers.Taken taken = offers.take(usable ? roundNanos - environment.nanoTime() : 0);
                 if (!wanted.getAsBoolean()) {
+                    storeLastCuts();
                     return;
                 }
                 noteProgress();
@@ -128,6 +129,20 @@ final class LogShipper {
             upkeep.stop();
             // The base stays known to a running sweep, because a failed publication may still take effect.
             Optional.ofNullable(base).ifPresent(BaseUpload::cancel);
+        }
+    }
+
+    /** Saves the deferred cuts unless a successor is faster. The successor ships the entries in either case. */
+    private void storeLastCuts() {
+        try {
+            if (usable && writer != null && writer.hasDeferred()) {
+                writer.storeDeferred(() -> {});
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            LOG.debug(
+                    "node {} leaves its last batches to the next shipper",
+                    context.config().name(),
+                    e);
         }
     }
 
@@ -176,7 +191,7 @@ final class LogShipper {
 
     private void maintain(ShippedLogWriter open, long now) throws IOException {
         if (failedRounds > 0) {
-            storeIfDue(open, now);
+            storeIfDue(open, now, () -> {});
         }
         if (verifications.tryAcquire(now)) {
             open.verify(task.jobs());
@@ -190,11 +205,14 @@ final class LogShipper {
                 () -> Optional.ofNullable(base).map(upload -> upload.start).orElse(null));
     }
 
-    private void storeIfDue(ShippedLogWriter open, long now) throws IOException {
-        if (task.place().hasRoom(0) || now - storedNanos >= DEFER_NANOS) {
-            open.storeDeferred();
+    private void storeIfDue(ShippedLogWriter open, long now, Runnable onStored) throws IOException {
+        boolean isDue =
+                !open.hasDeferred() || task.place().hasRoom(0) || now - storedNanos >= DEFER_NANOS || owner.isLeaving();
+        if (isDue && open.storeDeferred(onStored)) {
+            storedNanos = now;
+        } else if (now - storedNanos >= 2 * DEFER_NANOS) {
+            open.settle(); // If the upload hangs, this shipper must hang too, so that it is replaced.
         }
-        storedNanos = open.hasDeferred() ? storedNanos : now;
     }
 
     /** Returns whether batches may be collected to save requests, because no write waits for them. */
@@ -313,10 +331,7 @@ final class LogShipper {
             local.caughtUp(beganNanos);
             awaiting.forEach(flush -> flush.complete(true));
         }
-        storeIfDue(open, beganNanos);
-        if (isRestorable(log) && !open.hasDeferred()) {
-            local.caughtUp(beganNanos);
-        }
+        storeIfDue(open, beganNanos, isRestorable(log) ? () -> local.caughtUp(beganNanos) : () -> {});
         return true;
     }
 

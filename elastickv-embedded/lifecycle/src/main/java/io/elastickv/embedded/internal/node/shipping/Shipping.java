@@ -70,6 +70,9 @@ public final class Shipping {
             return;
         }
         LogShipper running = current;
+        if (running != null && !isWanted()) {
+            running.offers.requestCut(); // The shipper stores its deferred cuts, and ends.
+        }
         if (isWanted()
                 && threads < MAX_THREADS
                 && (running == null || environment.nanoTime() - running.progressNanos() > STALL_NANOS)) {

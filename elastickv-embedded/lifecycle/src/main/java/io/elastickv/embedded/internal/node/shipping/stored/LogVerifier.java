@@ -91,7 +91,7 @@ public final class LogVerifier {
      */
     public static boolean atStop(MeetingStore place, Environment environment, Executor readers, long smallBytes)
             throws IOException {
-        LogHead head = StreamSweep.copyHead(place);
+        LogHead head = StreamSweep.copyHead(place, environment);
         RestorePoint present = head.present().orElse(null);
         if (present == null) {
             return false;

@@ -17,8 +17,8 @@ final class SegmentUploads {
     /** The largest segment in a meeting place that bills requests. */
     private static final long LARGE_BYTES = Math.min(16 << 20, 2 * MAX_BYTES);
 
-    /** The time that the upload of such a segment may take. No cut is made meanwhile. */
-    private static final long LARGE_NANOS = 1_000_000_000L;
+    /** The time that the upload of such a segment may take. */
+    private static final long LARGE_NANOS = 3_000_000_000L;
 
     private record Upload(CompletableFuture<?> stored, int bytes) {}
 
@@ -48,7 +48,8 @@ final class SegmentUploads {
         };
         running.add(new Upload(IoTasks.start(executor, upload), segment.length));
         runningBytes += segment.length;
-        while (running.size() > MAX_UPLOADS || runningBytes > MAX_BYTES) {
+        while (running.size() > MAX_UPLOADS
+                || runningBytes > Math.max(MAX_BYTES, place.billsRequests() ? 3 * LARGE_BYTES / 2 : 0)) {
             awaitOldest();
         }
     }
@@ -61,6 +62,12 @@ final class SegmentUploads {
             long fitting = segment.length * LARGE_NANOS / Math.max(1, environment.nanoTime() - startNanos);
             segmentBytes = Math.max(usualBytes, Math.min(LARGE_BYTES, fitting));
         }
+    }
+
+    /** Runs a task on another thread once all started segments are stored. */
+    <T> CompletableFuture<T> afterAll(IoTasks.Task<T> task) {
+        return CompletableFuture.allOf(running.stream().map(Upload::stored).toArray(CompletableFuture<?>[]::new))
+                .thenCompose(stored -> IoTasks.start(executor, task));
     }
 
     /** Waits until all started segments are stored. */

@@ -1,15 +1,12 @@
 package io.elastickv.embedded.internal.node.shipping.stored;
 
-import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -18,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends to the shipped log. Each change takes effect with one compare-and-set, either of the next tail record or of
- * the head. A new writer changes both records, so no earlier writer can append afterwards.
+ * Appends to the shipped log, and maintains its bases and states. A new writer changes the head and the next tail
+ * record, so no earlier writer can append afterwards.
  *
  * <p>The methods block. After an {@link IOException}, the writer must be opened again. Not thread-safe.
  */
@@ -35,52 +32,24 @@ public final class ShippedLogWriter {
     /** The place in the log at which a new base begins, and the start of the names of its streams. */
     public record BaseStart(String name, long firstSegment, long loggedBytes, long millis, long liveBytes) {}
 
-    private final MeetingStore place;
+    private final Environment environment;
     private final LogLimits limits;
-    private final SegmentUploads uploads;
+    private final LogAppender appender;
     private final ShippedLog log;
     private final LogHead head;
     private final String previousWriter;
 
-    private final TailWriter tail;
-
-    /** The items of the batches that have ended, but are not stored yet. */
-    private final List<byte[]> ended = new ArrayList<>();
-
-    private long endedBytes;
-
-    /** The positions that a reader would find, or null if these are the log's positions. */
-    private @Nullable Map<Integer, Position> storedPositions;
-
-    private final List<byte[]> batch = new ArrayList<>();
-    private long batchBytes;
-
-    /** Whether segments were written that the stored head does not name yet. */
-    private boolean spilled;
-
-    private MeetingStore.@Nullable Entry headEntry;
-    private long storedRevision;
-    private long verifiedRevision;
-    private int verifiedRecords;
     private int bases;
 
     /** The largest size of the data since the last call of {@link #beginBase}. */
     private long peakBytes;
 
-    /** Whether a verification has failed. */
-    private volatile boolean doubted;
-
-    /** The revision of the last head that this writer has begun to write. */
-    private volatile long attemptedRevision;
-
     private ShippedLogWriter(ShippedLog log, MeetingStore.@Nullable Entry headEntry, Environment environment) {
-        this.place = log.place;
+        this.environment = environment;
         this.limits = environment.adapt(LogLimits.class, LogLimits.DEFAULT);
-        this.uploads = new SegmentUploads(place, environment, limits.segmentBytes());
-        this.tail = new TailWriter(log, this::checkHead);
+        this.appender = new LogAppender(log, headEntry, limits, environment);
         this.log = log;
         this.head = log.head;
-        this.headEntry = headEntry;
         this.previousWriter = head.writer;
     }
 
@@ -103,7 +72,7 @@ public final class ShippedLogWriter {
         ShippedLogWriter writer = new ShippedLogWriter(log, entry, environment);
         log.head.epoch++;
         String id = log.head.epoch + "-" + environment.randomHex(6);
-        writer.tail.seal(log.readTail(new TailReader(place, environment)), id);
+        writer.appender.tail.seal(log.readTail(new TailReader(place, environment)), id);
         if (log.damage != null) {
             LOG.warn(
                     "{}. The log continues from its batch of {}",
@@ -114,7 +83,7 @@ public final class ShippedLogWriter {
             log.damage = null;
         }
         log.head.writer = id;
-        writer.writeHead();
+        writer.appender.writeHead();
         return writer;
     }
 
@@ -130,78 +99,55 @@ public final class ShippedLogWriter {
 
     /** Lets a large batch write several segments at once. */
     public void uploadOn(Executor executor) {
-        uploads.executor = executor;
+        appender.uploads.executor = executor;
     }
 
     /** Returns whether this writer directly follows {@code earlier}, and has found all its segments. */
     public boolean continues(ShippedLogWriter earlier) {
-        return previousWriter.equals(earlier.head.writer) && storedRevision > earlier.storedRevision;
+        return previousWriter.equals(earlier.head.writer) && appender.storedRevision > earlier.appender.storedRevision;
     }
 
     /** Adds an encoded {@linkplain LogItems#run run} to the batch. */
     public void add(byte[] run) throws IOException {
-        batch.add(run);
-        batchBytes += run.length;
-        if (endedBytes + batchBytes >= uploads.segmentBytes) {
-            writeSegment();
-        }
+        appender.add(run);
     }
 
     /** Drops the unfinished batch. Returns false if the writer must be opened again for that. */
     public boolean abandonBatch() {
-        batch.clear();
-        batchBytes = 0;
-        return !spilled;
+        return appender.abandonBatch();
     }
 
     /** Ends the batch with a cut, and stores the batch. */
-    public void commit(long millis, Map<Integer, Position> changed, Collection<Integer> gone) throws IOException {
-        endBatch(millis, changed, gone);
-        store(limits);
+    public void commit(long millis, Map<Integer, Position> changed, Collection<Integer> ended) throws IOException {
+        appender.endBatch(millis, changed, ended);
+        appender.store();
     }
 
     /** Ends the batch with a cut, which is stored together with later batches. */
-    public void defer(long millis, Map<Integer, Position> changed, Collection<Integer> gone) {
-        if (storedPositions == null) {
-            storedPositions = new TreeMap<>(head.positions);
+    public void defer(long millis, Map<Integer, Position> changed, Collection<Integer> ended) {
+        if (!hasDeferred()) {
+            appender.storedPositions = new TreeMap<>(head.positions);
         }
-        endBatch(millis, changed, gone);
-    }
-
-    private void endBatch(long millis, Map<Integer, Position> changed, Collection<Integer> gone) {
-        byte[] cut = ByteWriter.encode(LogItems.cut(millis, changed, gone));
-        ended.addAll(batch);
-        ended.add(cut);
-        endedBytes += batchBytes;
-        abandonBatch();
-        head.advance(millis, changed, gone);
+        appender.endBatch(millis, changed, ended);
     }
 
     public boolean hasDeferred() {
-        return storedPositions != null;
+        return appender.storedPositions != null;
     }
 
     /** Returns the positions without the deferred batches. */
     public Map<Integer, Position> storedPositions() {
-        return storedPositions == null ? log.positions() : storedPositions;
+        return Objects.requireNonNullElse(appender.storedPositions, log.positions());
     }
 
-    /** Stores the deferred batches, if there are any. No batch may be unfinished. */
-    public void storeDeferred() throws IOException {
-        if (hasDeferred()) {
-            store(limits.forDeferred());
-        }
-    }
-
-    private void store(LogLimits most) throws IOException {
-        if (spilled || endedBytes > most.tailBytes() || log.tail.size() >= most.tailRecords()) {
-            writeHead();
-            return;
-        }
-        tail.append(ByteWriter.encode(out -> out.putEach(ended, out::putRaw)));
-        ended.clear();
-        endedBytes = 0;
-        storedPositions = null;
+    /**
+     * Stores the deferred batches, on other threads if they are large. No batch may be unfinished.
+     *
+     * @param onStored runs on any thread once all batches so far are stored
+     * @return false if nothing was done, because earlier batches are still being stored
+     */
+    public boolean storeDeferred(Runnable onStored) throws IOException {
+        return appender.storeDeferred(onStored);
     }
 
     /** Stores the batch as the first one of a restored cluster, whose groups have exactly these positions. */
@@ -209,58 +155,7 @@ public final class ShippedLogWriter {
         head.cluster = cluster;
         head.positions.clear();
         head.positions.putAll(positions);
-        writeHead();
-    }
-
-    /** Moves the tail and the later items into a segment, unless there are none. */
-    private void writeSegment() throws IOException {
-        if (log.tail.isEmpty() && ended.isEmpty() && batch.isEmpty()) {
-            return;
-        }
-        if (!head.segmentWriters.containsValue(head.writer)) {
-            head.segmentWriters.put(head.nextSegment, head.writer);
-        }
-        String name = head.segmentName(head.nextSegment++);
-        spilled = true;
-        byte[] bytes = LogItems.wrap(
-                name,
-                LogItems.VERSION,
-                out -> out.putEach(log.tail, out::putRaw)
-                        .putEach(ended, out::putRaw)
-                        .putEach(batch, out::putRaw));
-        boolean isFull = endedBytes + batchBytes >= uploads.segmentBytes;
-        ended.clear();
-        endedBytes = 0;
-        log.tail.clear();
-        abandonBatch();
-        if (isFull) {
-            uploads.start(name, bytes);
-        } else {
-            uploads.write(name, bytes);
-        }
-        head.loggedBytes += Math.max(bytes.length, limits.streamBytes());
-    }
-
-    private void writeHead() throws IOException {
-        writeSegment();
-        uploads.awaitAll();
-        head.revision++;
-        attemptedRevision = head.revision;
-        headEntry = place.replace(LogHead.NAME, headEntry, head.toText(LogHead.NAME))
-                .orElseThrow(LogTakenException::new);
-        storedRevision = head.revision;
-        spilled = false;
-        storedPositions = null;
-    }
-
-    private void checkHead() throws IOException {
-        checkUnchanged(LogHead.NAME, headEntry);
-    }
-
-    private void checkUnchanged(String name, MeetingStore.@Nullable Entry expected) throws IOException {
-        if (!place.read(name).equals(Optional.ofNullable(expected))) {
-            throw new LogTakenException();
-        }
+        appender.writeHead();
     }
 
     /**
@@ -269,42 +164,20 @@ public final class ShippedLogWriter {
      * @param background reads the new tail records, so that the next batches need not wait; see {@link #isDoubted}
      */
     public void verify(Executor background) throws IOException {
-        if (verifiedRevision != storedRevision) {
-            // The head has just been written, which verified it.
-            verifiedRevision = storedRevision;
-            verifiedRecords = 0;
-            return;
-        }
-        checkHead();
-        long revision = storedRevision;
-        int first = Math.max(0, (place.billsRequests() ? log.tail.size() : verifiedRecords) - 1);
-        verifiedRecords = log.tail.size();
-        MeetingStore.@Nullable Entry[] expected = tail.written();
-        background.execute(() -> {
-            try {
-                for (int i = first; i < expected.length && attemptedRevision == revision; i++) {
-                    checkUnchanged(ShippedLog.tailName(i), expected[i]);
-                }
-            } catch (IOException | RuntimeException | Error e) {
-                // A later head includes these batches, and frees their records.
-                if (attemptedRevision == revision) {
-                    doubted = true;
-                }
-            }
-        });
+        appender.verify(background);
     }
 
     /** Returns whether {@link #settle} is necessary, because a tail record could not be verified. */
     public boolean isDoubted() {
-        return doubted;
+        return appender.doubted;
     }
 
     /** Empties the tail. The compare-and-set also proves that the meeting place has not lost any batch. */
     public void settle() throws IOException {
-        writeHead();
-        if (doubted) {
-            doubted = false;
-            tail.distrust();
+        appender.writeHead();
+        if (appender.doubted) {
+            appender.doubted = false;
+            appender.tail.distrust();
         }
     }
 
@@ -315,7 +188,7 @@ public final class ShippedLogWriter {
      */
     public boolean handle(DamagedLogException damage) throws IOException {
         if (StreamName.parse(damage.part()) == null) {
-            doubted = true;
+            appender.doubted = true;
         } else if (!head.history.markDamaged(damage.part())) {
             return false;
         }
@@ -325,13 +198,12 @@ public final class ShippedLogWriter {
 
     /** Begins to erase the tail records that still hold batches from before the last segment. */
     public void beginErasing() {
-        tail.beginErasing();
+        appender.tail.beginErasing();
     }
 
     /** Handles one record for {@link #beginErasing}, and returns false if none can be handled now. */
     public boolean eraseNext() throws IOException {
-        // Until the head names the last segments, readers still need the old tail.
-        return !spilled && tail.eraseNext();
+        return appender.eraseNext();
     }
 
     /** Keeps the present state as an older state if the interval has passed, and returns whether it has. */
@@ -341,7 +213,7 @@ public final class ShippedLogWriter {
         }
         retainPresent(nowMillis);
         head.history.prune(nowMillis, retention, limits);
-        writeHead();
+        appender.writeHead();
         return true;
     }
 
@@ -349,13 +221,13 @@ public final class ShippedLogWriter {
     public boolean expire(long nowMillis, Retention retention) throws IOException {
         boolean expired = head.history.prune(nowMillis, retention, limits);
         if (expired) {
-            writeHead();
+            appender.writeHead();
         }
         return expired;
     }
 
     private void retainPresent(long nowMillis) throws IOException {
-        writeSegment();
+        appender.writeSegment(false);
         head.present().filter(point -> !head.retained.contains(point)).ifPresent(head.retained::add);
         head.retainedMillis = nowMillis;
     }
@@ -388,7 +260,7 @@ public final class ShippedLogWriter {
     /** Begins a base, whose snapshots must include the present positions. */
     public BaseStart beginBase(long liveBytes) throws IOException {
         if (!log.tail.isEmpty() || hasDeferred()) {
-            writeHead(); // Otherwise, the base's first segment would keep earlier values.
+            appender.writeHead(); // Otherwise, the base's first segment would keep earlier values.
         }
         bases++;
         peakBytes = liveBytes;
@@ -407,18 +279,18 @@ public final class ShippedLogWriter {
         if (head.base == null) {
             head.retainedMillis = head.millis;
         }
-        writeSegment();
+        appender.writeSegment(false);
         head.history.close(nowMillis, true);
         head.base = new RestorePoint.Base(start.name(), streams, start.firstSegment(), bytes);
         head.loggedBytesAtBase = start.loggedBytes();
         head.history.open(start.millis(), nowMillis, Math.max(peakBytes, start.liveBytes()));
         head.history.prune(nowMillis, retention, limits);
         head.trimWriters();
-        writeHead();
+        appender.writeHead();
     }
 
     /** Returns the task that deletes unused streams for this writer. */
     public StreamSweep sweep() {
-        return new StreamSweep(place, head.writer);
+        return new StreamSweep(log.place, environment, head.writer);
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.shipping.stored;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.util.Set;
@@ -13,9 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamSweep {
     private final MeetingStore place;
+    private final Environment environment;
     private final String writer;
 
-    StreamSweep(MeetingStore place, String writer) {
+    StreamSweep(MeetingStore place, Environment environment, String writer) {
+        this.environment = environment;
         this.place = place;
         this.writer = writer;
     }
@@ -27,7 +30,7 @@ public final class StreamSweep {
      * @throws DamagedLogException if a state lacks one of its streams
      */
     public void run(Supplier<ShippedLogWriter.@Nullable BaseStart> unfinished) throws IOException {
-        Set<String> missing = copyHead(place).readableStreams();
+        Set<String> missing = copyHead(place, environment).readableStreams();
         Set<String> streams = new TreeSet<>(place.streams());
         // The order matters: a listed stream that neither the unfinished base nor the later head needs stays unused.
         ShippedLogWriter.BaseStart next = unfinished.get();
@@ -61,14 +64,19 @@ public final class StreamSweep {
     }
 
     /** Updates the copy of the head, and returns the head. Any node may do so at any time. Blocks. */
-    static LogHead copyHead(MeetingStore place) throws IOException {
+    static LogHead copyHead(MeetingStore place, Environment environment) throws IOException {
         for (int attempt = 0; attempt < 5; attempt++) {
             // Because the copy is read first, an older head never replaces a newer one.
             MeetingStore.Entry copy = place.read(LogHead.COPY).orElse(null);
             LogHead head = LogHead.fetch(place);
-            String text = head.toText(LogHead.COPY);
+            String[] words = head.toText(LogHead.COPY).split(" ", 2);
+            // A meeting place may rely on never receiving the same text twice.
+            String text = words[0] + "-" + environment.randomHex(6) + " " + words[1];
             if (!head.hasHistory
-                    || (copy != null && copy.text().equals(text))
+                    || (copy != null
+                            && copy.text()
+                                    .substring(copy.text().indexOf(' ') + 1)
+                                    .equals(words[1]))
                     || place.compareAndSet(LogHead.COPY, copy, text)) {
                 return head;
             }

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
@@ -104,6 +105,14 @@ final class ShippedLogWriterTest {
         }
 
         @Override
+        public <T> T join(CompletableFuture<T> future) {
+            while (!future.isDone()) {
+                turns.pause();
+            }
+            return future.join();
+        }
+
+        @Override
         public <T> T adapt(Class<T> type, T part) {
             return type == LogLimits.class ? type.cast(limits) : part;
         }
@@ -134,11 +143,17 @@ final class ShippedLogWriterTest {
                 work.execute();
             } catch (IOException e) {
                 assertThat(e).isNotInstanceOf(DamagedLogException.class);
+                if (e.getCause() instanceof AssertionError failure) {
+                    throw failure;
+                }
             }
         }
 
         void write() throws IOException {
             ShippedLogWriter writer = ShippedLogWriter.open(unreliable, this, () -> {}, false);
+            if (random.nextBoolean()) {
+                writer.uploadOn(task -> turns.add(task::run));
+            }
             Position position = writer.log().positions().get(0);
             String state = stored.substring(
                     0, position == null ? 0 : (int) position.last().index());
@@ -183,7 +198,10 @@ final class ShippedLogWriterTest {
                         assertThat(reported == null ? 0 : reported.last().index())
                                 .isLessThanOrEqualTo(stored.length());
                     }
-                    case 9 -> writer.storeDeferred();
+                    case 9 -> {
+                        String deferred = state;
+                        writer.storeDeferred(() -> assertThat(stored).startsWith(deferred));
+                    }
                     default -> state = commit(writer, state);
                 }
             }
