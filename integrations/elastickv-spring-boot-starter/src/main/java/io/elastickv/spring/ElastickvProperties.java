@@ -136,10 +136,12 @@ record ElastickvProperties(
      *
      * @param interval Time between two older states.
      * @param retained Number of states that are kept, including the newest.
+     * @param retention Time for which any moment can be restored. Default: at most the span of the older states.
      */
     record Backup(
             @DefaultValue("15m") Duration interval,
-            @DefaultValue("4") int retained) {}
+            @DefaultValue("4") int retained,
+            @Nullable Duration retention) {}
 
     /**
      * The settings of the ShedLock provider.
@@ -223,6 +225,7 @@ record ElastickvProperties(
         Optional.ofNullable(waitForMeetingPlace).ifPresent(builder::waitForMeetingPlace);
         Optional.ofNullable(handOverTimeout).ifPresent(builder::handOverTimeout);
         Optional.ofNullable(backup).ifPresent(chosen -> builder.backups(chosen.interval(), chosen.retained()));
+        Optional.ofNullable(backup).map(Backup::retention).ifPresent(builder::retention);
         // The property is a String because Spring would resolve a Path as a resource location.
         Optional.ofNullable(dataDirectory)
                 .filter(text -> !text.isBlank())

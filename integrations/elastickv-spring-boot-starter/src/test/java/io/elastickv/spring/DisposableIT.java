@@ -261,6 +261,7 @@ class DisposableIT {
         "backup.interval=0s, backups",
         "backup.retained=0, backups",
         "meeting-place-url=postgres://db, must be a JDBC URL",
+        "backup.retention=-1s, retention = ",
         "await-cluster=-1s, await-cluster must not be negative",
         "hand-over-timeout=-1s, handOverTimeout",
         "cluster-name=${UNSET}, unresolved placeholder"
