@@ -103,7 +103,7 @@ final class Takeover {
     private @Nullable ShippedLog fenceIfComplete(ClusterRecord seen) throws IOException {
         try {
             ShippedLog found = records.call(() -> ShippedLog.read(records.place(), context.environment()));
-            damage = "";
+            damage = found.damage().map(e -> ". In addition, " + e.getMessage()).orElse("");
             newest = found.points().stream().reduce((older, later) -> later).orElse(null);
             if (found.isCompleteFor(seen.cluster)) {
                 ShippedLogWriter.Authority stillSilent = () -> {

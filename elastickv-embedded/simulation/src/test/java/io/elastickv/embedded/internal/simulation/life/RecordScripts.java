@@ -179,6 +179,23 @@ interface RecordScripts {
     }
 
     @Test
+    default void aLossNamesTheMissingTailAfterACrashAndEndsWhenTheTailIsBack() {
+        script(life -> {
+            endCluster(life, false);
+            life.pass(SECOND);
+            life.database.tamper();
+            var tail = life.database.logRecords.remove("log-tail-0");
+            Instance blocked = life.startSome(1).get(0);
+            blocked.awaitProblem("without a regular stop", "log-tail-0");
+
+            life.database.logRecords.put("log-tail-0", tail);
+            life.restart(blocked, true);
+
+            finishRestore(life);
+        });
+    }
+
+    @Test
     default void aNewNodeDeletesTheStreamOfAnInterruptedAccessCheck() {
         script(life -> {
             life.database.streams.put("check-0123", new byte[1]);
