@@ -131,6 +131,7 @@ public final class S3MeetingPlace implements MeetingPlace, AutoCloseable, Meetin
      * @hidden
      */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows this tag on a method, but Error Prone does not.
     public MeetingStore store() {
         return store;
     }
