@@ -141,6 +141,7 @@ final class LogRestore {
             } catch (DamagedLogException e) {
                 first = Objects.requireNonNullElse(first, e);
                 choices.onDamage(e);
+                owner.shipping.onDamage(first);
                 LOG.warn(
                         "node {} cannot restore the state of {} from the base {}: {}",
                         context.name(),

@@ -79,6 +79,7 @@ final class LogUpkeep {
             });
         }
         if (writer.log().hasBase() && verification.isDue()) {
+            writer.distrustUnusedTail();
             verification.start(this::verify);
         }
     }

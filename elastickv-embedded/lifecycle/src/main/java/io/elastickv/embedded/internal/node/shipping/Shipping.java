@@ -112,6 +112,11 @@ public final class Shipping {
                         && (current != null || !context.router().isHeld()));
     }
 
+    /** Makes this node's shipper repair damage that a restore has found, without waiting for a verification. */
+    public void onDamage(DamagedLogException damage) {
+        task.damage().set(damage);
+    }
+
     /** Returns whether this node is shipping the log. */
     public boolean isHere() {
         return current != null;

@@ -215,7 +215,8 @@ final class LogHistory implements Writable {
         if (tooMany) {
             LOG.warn(
                     "the log in the meeting place drops the states before {} early, because it has more than {} gaps,"
-                            + " or more than the {} segments that this heap permits. Lower the retention, or raise the heap",
+                            + " or more than the {} segments that this heap permits."
+                            + " Lower the retention, or raise the heap",
                     Instant.ofEpochMilli(closed.get(0).closedMillis()),
                     MAX_PERIODS,
                     MAX_SEGMENTS);

@@ -196,6 +196,13 @@ public final class ShippedLogWriter {
         return true;
     }
 
+    /** Reads the records beyond the tail again before they end it, where their damage would make a kill a loss. */
+    public void distrustUnusedTail() {
+        if (head.isComplete()) {
+            appender.tail.distrustUnused();
+        }
+    }
+
     /** Begins to erase the tail records that still hold batches from before the last segment. */
     public void beginErasing() {
         appender.tail.beginErasing();

@@ -97,6 +97,10 @@ final class TailWriter {
         prepare(0);
     }
 
+    void distrustUnused() {
+        Arrays.fill(known, Math.min(log.tail.size() + 1, known.length), known.length, null);
+    }
+
     void beginErasing() {
         // A pass in progress continues, so that frequent bases cannot keep it from the last records.
         nextToErase %= ShippedLog.TAIL_RECORDS;
