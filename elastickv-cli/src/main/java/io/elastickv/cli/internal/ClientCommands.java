@@ -66,6 +66,7 @@ public final class ClientCommands {
                 new BackupCommands.Export(),
                 new BackupCommands.Import(),
                 new SavedStateCommands.Listing(),
+                new SavedStateCommands.Verify(),
                 new SavedStateCommands.Export(),
                 new CopyRedisCommand(),
                 new ReplicaCommands.Add(),

@@ -23,7 +23,7 @@ final class EngineOptions {
             paramLabel = "NAME",
             scope = ScopeType.INHERIT,
             description = "The name that the members pass to JGroupsRaft.clusterName, by default "
-                    + DEFAULT_CLUSTER_NAME + ". For saved and export-saved, the name of the cluster in the database.")
+                    + DEFAULT_CLUSTER_NAME + ". For a meeting place, the name of the cluster in the database.")
     private @Nullable String clusterName;
 
     @Option(

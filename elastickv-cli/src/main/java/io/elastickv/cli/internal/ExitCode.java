@@ -8,6 +8,9 @@ public final class ExitCode {
     public static final int FAILED = 1;
     /** The client did not find the key, or the lock had no holder. */
     public static final int NOT_FOUND = 1;
+
+    /** A verification has found damage. */
+    public static final int DAMAGED = 1;
     /** The command line or the request is invalid. */
     public static final int USAGE = 2;
     /** The operation was not applied. */

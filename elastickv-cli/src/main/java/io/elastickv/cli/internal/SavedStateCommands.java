@@ -15,15 +15,22 @@ import picocli.CommandLine.Parameters;
 final class SavedStateCommands {
     private SavedStateCommands() {}
 
-    @Command(name = "saved", description = "Lists the states that a meeting place holds. Needs no running cluster.")
+    @Command(
+            name = "saved",
+            description = "Lists the states and the restorable periods in a meeting place. Needs no running cluster.")
     static final class Listing extends Subcommand {
         @Mixin
         private PlaceOptions place = new PlaceOptions();
 
         @Override
         public Integer call() {
-            List<SavedStates.State> states = place.use(
-                    session().clusterName(), open -> SavedStates.in(open).list());
+            return place.use(session().clusterName(), open -> {
+                SavedStates saved = SavedStates.in(open);
+                return print(saved.list(), saved.periods());
+            });
+        }
+
+        private int print(List<SavedStates.State> states, List<SavedStates.Period> periods) {
             TextTable table = new TextTable("TIME", "KIND", "SIZE", "COMPLETE");
             for (SavedStates.State state : states) {
                 table.row(
@@ -32,9 +39,35 @@ final class SavedStateCommands {
                         (state.fromLog() ? "~" : "") + Figures.bytes(state.bytes()),
                         state.complete() ? "yes" : "-");
             }
-            return succeed(
-                    Json.of("states", states),
-                    states.isEmpty() ? "no saved states; check the location and the cluster's name" : table);
+            output().result(
+                            Json.of("states", states).and("periods", periods),
+                            states.isEmpty() ? "no saved states; check the location and the cluster's name" : table);
+            if (!output().isJson()) {
+                // Scripts take every line of standard output after the heading for a state.
+                for (SavedStates.Period period : periods) {
+                    output().notice("restorable: any time from " + period.from() + " to " + period.until());
+                }
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "verify-saved",
+            description = "Reads all data in a meeting place, and lists the damaged parts. Needs no running cluster.")
+    static final class Verify extends Subcommand {
+        @Mixin
+        private PlaceOptions place = new PlaceOptions();
+
+        @Override
+        public Integer call() {
+            SavedStates.Verification result = place.use(
+                    session().clusterName(), open -> SavedStates.in(open).verify());
+            if (!result.isIntact()) {
+                output().result(result, result.problems().toArray());
+                return ExitCode.DAMAGED;
+            }
+            return succeed(result, "intact: " + result.streams() + " streams with " + Figures.bytes(result.bytes()));
         }
     }
 
@@ -51,7 +84,9 @@ final class SavedStateCommands {
         @Option(
                 names = "--at",
                 paramLabel = "TIME",
-                description = "The time of a state, as the command saved prints it. Default: the newest state")
+                converter = TimeConverter.class,
+                description = "Any time that the command saved shows as restorable, with an offset, such as"
+                        + " 2026-12-30T10:21:40+01:00. Default: the newest state")
         private @Nullable Instant time;
 
         @Override

@@ -19,9 +19,13 @@ import io.elastickv.embedded.SavedStates;
 import io.elastickv.embedded.meeting.ChildJvm;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.List;
 import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
@@ -76,6 +80,44 @@ final class SavedStateCommandsIT {
     }
 
     @Test
+    void aTimeBeforeADeletionIsExportedAndDamageIsNamed() throws Exception {
+        Path place = directory.resolve("meeting");
+        OffsetDateTime beforeDeletion;
+        try (DisposableCluster cluster =
+                new DisposableCluster(directory, builder -> builder.shards(1).requestTimeout(PATIENCE))) {
+            ElastickvNode node = cluster.startReady(1).get(0);
+            node.store().put(KEY, KEY);
+            DisposableCluster.awaitShipped(node);
+            beforeDeletion = OffsetDateTime.now(ZoneOffset.ofHours(2));
+            DisposableCluster.awaitShipped(node);
+            node.store().delete(KEY);
+            cluster.stop(cluster.running());
+        }
+        ByteArrayOutputStream table = new ByteArrayOutputStream();
+        ByteArrayOutputStream notices = new ByteArrayOutputStream();
+        Client.run("tool", new String[] {"saved", place.toString()}, new PrintStream(table), new PrintStream(notices));
+        assertThat(table.toString(UTF_8).lines().skip(1)).isNotEmpty().allMatch(line -> line.matches("\\S+Z +log .*"));
+        JsonNode period = new ObjectMapper()
+                .readTree(run(ExitCode.OK, "saved", place, "--json"))
+                .at("/periods/0");
+        assertThat(notices.toString(UTF_8))
+                .contains("any time from " + period.get("from").asText());
+        assertThat(run(ExitCode.OK, "export-saved", place, directory.resolve("file"), "--at", beforeDeletion))
+                .contains("exported 1 entries");
+        run(ExitCode.USAGE, "export-saved", place, directory.resolve("other"), "--at", beforeDeletion.minusDays(1));
+
+        assertThat(run(ExitCode.OK, "verify-saved", place)).startsWith("intact");
+        List<String> streams = MeetingPlace.directory(place).streams();
+        Files.delete(place.resolve("streams").resolve(streams.get(0)));
+        Files.writeString(place.resolve("streams").resolve(streams.get(1)), "overwritten");
+        assertThat(run(ExitCode.DAMAGED, "verify-saved", place)).contains(streams.subList(0, 2));
+        assertThat(new ObjectMapper()
+                        .readTree(run(ExitCode.DAMAGED, "verify-saved", place, "--json"))
+                        .get("problems"))
+                .hasSize(2);
+    }
+
+    @Test
     void aDatabaseIsReadWithADriverFromAJarAndAUserWhoCanOnlyRead() throws Exception {
         String url = "jdbc:h2:" + directory.resolve("database");
         JdbcDataSource database = new JdbcDataSource();
@@ -94,6 +136,8 @@ final class SavedStateCommandsIT {
             statement.execute("CREATE USER reader PASSWORD 'secret'; GRANT SELECT ON SCHEMA PUBLIC TO reader");
         }
         assertThat(run(ExitCode.OK, "saved", url)).contains("no saved states");
+        assertThat(run(ExitCode.DAMAGED, "verify-saved", url)).contains("no saved state");
+        run(ExitCode.OK, "verify-saved", url, "--cluster-name=shop");
         JsonNode state = new ObjectMapper()
                 .readTree(run(ExitCode.OK, "saved", url, "--cluster-name=shop", "--json"))
                 .at("/states/0");
