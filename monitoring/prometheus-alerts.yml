@@ -56,6 +56,18 @@ groups:
           summary: "The log in the meeting place is {{ $value | humanizeDuration }} behind."
           description: A loss of all instances would lose the writes since then, and writes that wait for the meeting place fail. Check the meeting place and the nodes' messages.
 
+      # The rule also fires if a cluster ships a log and has never verified it. Both meters are NaN without a log.
+      - alert: ElastickvLogNotVerified
+        expr: |
+          min by (job) (elastickv_shipping_lag_seconds) >= 0
+          unless max by (job) (elastickv_shipping_verified_time_seconds) > time() - 18 * 3600
+        for: 6h
+        labels:
+          severity: warning
+        annotations:
+          summary: The log in the meeting place has not been verified for many hours.
+          description: Damage could stay unnoticed until a restore. Check the nodes' messages, and run the tool's command verify-saved.
+
       # The meter is the lag of the shipped log or, below cluster version 5, the age of the newest backup.
       # The threshold allows for three missed backups at the default interval of 15 minutes.
       - alert: ElastickvBackupOld

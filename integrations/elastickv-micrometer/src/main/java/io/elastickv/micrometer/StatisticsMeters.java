@@ -98,6 +98,10 @@ final class StatisticsMeters implements NodeStatistics.Listener {
                 "shipping.lag",
                 "Time since the meeting place last had all committed writes",
                 NodeStatistics::shippingLag);
+        optionalTime(
+                "shipping.verified.time",
+                "Time of the last complete verification of the log in the meeting place, since 1970",
+                of -> of.lastLogVerification().map(time -> Duration.ofMillis(time.toEpochMilli())));
         // This is a gauge because the number belongs to the cluster, and does not start at 0 on a new node.
         meters.gauge(
                 "losses.accepted",

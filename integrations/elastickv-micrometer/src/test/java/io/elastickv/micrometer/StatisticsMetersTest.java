@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +55,19 @@ class StatisticsMetersTest {
 
         results.put("shippingLag", Optional.of(Duration.ofMillis(1_500)));
         assertThat(lag.value(TimeUnit.SECONDS)).isEqualTo(1.5);
+    }
+
+    @Test
+    void theLastVerificationOfTheLogIsATimestamp() {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        StatisticsMeters.bind(statistics, registry, Tags.empty());
+        TimeGauge verified = registry.get("elastickv.shipping.verified.time").timeGauge();
+
+        results.put("lastLogVerification", Optional.empty());
+        assertThat(verified.value()).isNaN();
+
+        results.put("lastLogVerification", Optional.of(Instant.ofEpochSecond(1_800_000_000)));
+        assertThat(verified.value(TimeUnit.SECONDS)).isEqualTo(1_800_000_000);
     }
 
     @Test
