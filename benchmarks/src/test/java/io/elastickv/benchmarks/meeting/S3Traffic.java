@@ -1,7 +1,9 @@
 package io.elastickv.benchmarks.meeting;
 
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
@@ -15,7 +17,10 @@ final class S3Traffic implements ExecutionInterceptor {
 
     @Override
     public synchronized void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes attributes) {
-        requests.merge(attributes.getAttribute(SdkExecutionAttribute.OPERATION_NAME), 1L, Long::sum);
+        String operation = attributes.getAttribute(SdkExecutionAttribute.OPERATION_NAME);
+        // The nodes poll this record whether or not they ship a log.
+        boolean membership = context.httpRequest().encodedPath().endsWith("/records/cluster");
+        requests.merge(membership ? operation + " of cluster" : operation, 1L, Long::sum);
         uploadedBytes += context.httpRequest()
                 .firstMatchingHeader("Content-Length")
                 .map(Long::parseLong)
@@ -32,11 +37,12 @@ final class S3Traffic implements ExecutionInterceptor {
         return uploadedBytes;
     }
 
-    /** Returns the rate of each operation since the last reset. */
-    synchronized Map<String, Long> requestsPerHour() {
-        double hours = (System.nanoTime() - startNanos) / 3.6e12;
-        Map<String, Long> rates = new TreeMap<>(requests);
-        rates.replaceAll((operation, count) -> Math.round(count / hours));
-        return rates;
+    /** Describes the requests per second since the last reset, in all and for each operation. */
+    synchronized String describeRates() {
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
+        LongFunction<String> rate = count -> String.format(Locale.ROOT, "%.2f", count / seconds);
+        Map<String, String> rates = new TreeMap<>();
+        requests.forEach((operation, count) -> rates.put(operation, rate.apply(count)));
+        return rate.apply(requests.values().stream().reduce(0L, Long::sum)) + " " + rates;
     }
 }

@@ -12,8 +12,10 @@ import io.elastickv.benchmarks.measure.ThreadLoad;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.measure.Turns.Series;
 import io.elastickv.benchmarks.measure.Workload;
+import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
+import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.meeting.DatabaseServer;
 import io.elastickv.embedded.meeting.PostgresServer;
@@ -32,6 +34,7 @@ import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -42,7 +45,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Measures what the shipped log costs. The module's README describes the parts and lists the properties. */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
@@ -114,24 +118,53 @@ final class ShippingBenchmark {
         printBytes("in the database's log", server.loggedBytes() - before, count);
     }
 
-    @Test
-    void s3Requests() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"1, NEVER", "3, NEVER", "1, WHEN_ALONE"})
+    void s3Requests(int count, MeetingPlaceWait wait) throws Exception {
         PlaceServer server = closeLater(PlaceServer.launchS3());
-        for (MeetingPlaceWait wait : List.of(MeetingPlaceWait.NEVER, MeetingPlaceWait.WHEN_ALONE)) {
-            S3Traffic traffic = new S3Traffic();
-            try (ElastickvNode node = alone(server, wait, traffic)) {
-                System.out.println("One node in S3, " + wait);
-                putFor(List.of(node), TURN);
-                traffic.reset();
-                long count = putFor(List.of(node), TURN.multipliedBy(8));
-                System.out.println("  requests per hour during " + count + " puts: " + traffic.requestsPerHour());
-                printBytes("uploaded", traffic.uploadedBytes(), count);
-                Thread.sleep(3 * BATCH_MILLIS);
-                traffic.reset();
-                Thread.sleep(8 * TURN.toMillis());
-                System.out.println("  requests per hour when idle: " + traffic.requestsPerHour());
-            }
+        S3Traffic traffic = new S3Traffic();
+        List<ElastickvNode> nodes = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            MeetingPlace place = PlaceServer.open(server.url(), "requests", traffic);
+            nodes.add(closeLater(
+                    InstanceMain.builder(place, wait, root.resolve("n" + i)).start()));
         }
+        nodes.forEach(node -> node.awaitReady(InstanceMain.PATIENCE));
+        DisposableCluster.awaitShipped(nodes.get(0));
+        System.out.println("S3 with " + count + " nodes, " + wait);
+        countRequests("idle", nodes, traffic, new ThreadLoad(0, thread -> {}));
+        IntConsumer pause = thread -> LockSupport.parkNanos(200_000_000);
+        countRequests(
+                "a few puts",
+                nodes,
+                traffic,
+                new ThreadLoad(1, blockingPut(nodes.get(0)).andThen(pause)));
+        long puts = countRequests("full load", nodes, traffic, puts(nodes));
+        printBytes("uploaded", traffic.uploadedBytes(), puts);
+    }
+
+    /** Prints the requests and the shipping lag under a load, stops the load, and returns the measured puts. */
+    private static long countRequests(String name, List<ElastickvNode> nodes, S3Traffic traffic, Load load)
+            throws InterruptedException {
+        Thread.sleep(TURNS.warmup().toMillis());
+        traffic.reset();
+        long before = load.succeeded();
+        int seconds = Integer.getInteger("meeting.seconds", 60);
+        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        Samples lag = new Samples();
+        while (System.nanoTime() - endNanos < 0) {
+            Thread.sleep(50);
+            lag.add(nodes.stream()
+                    .mapToLong(node ->
+                            node.statistics().shippingLag().orElseThrow().toMillis())
+                    .min()
+                    .orElseThrow());
+        }
+        long puts = load.succeeded() - before;
+        System.out.println("  " + name + ": " + puts / seconds + " puts per second, lag " + lag + " ms");
+        System.out.println("    requests per second: " + traffic.describeRates());
+        assertThat(load.stopAndCountFailed()).as("failed puts").isZero();
+        return puts;
     }
 
     private static void measure(String title, Turns turns, Series... all) throws InterruptedException {
@@ -148,10 +181,9 @@ final class ShippingBenchmark {
                 (double) bytes / puts / (Workload.KEY_BYTES + VALUE_BYTES));
     }
 
-    private ElastickvNode alone(PlaceServer server, MeetingPlaceWait wait, ExecutionInterceptor... observers) {
+    private ElastickvNode alone(PlaceServer server, MeetingPlaceWait wait) {
         String name = "alone" + wait.ordinal();
-        ElastickvNode node = InstanceMain.builder(
-                        PlaceServer.open(server.url(), name, observers), wait, root.resolve(name))
+        ElastickvNode node = InstanceMain.builder(PlaceServer.open(server.url(), name), wait, root.resolve(name))
                 .start();
         node.awaitReady(InstanceMain.PATIENCE);
         return node;
