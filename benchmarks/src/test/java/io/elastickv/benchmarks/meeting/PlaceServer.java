@@ -33,7 +33,7 @@ import software.amazon.awssdk.services.s3.S3Client;
  * @param url the JDBC URL or the S3 endpoint
  */
 record PlaceServer(ServerProcess process, String url) implements AutoCloseable {
-    private static final String BUCKET = "elastickv";
+    static final String BUCKET = "elastickv";
 
     /** Starts the kind of server that the property {@code meeting.place} names. */
     static PlaceServer launch() throws IOException {
@@ -76,7 +76,7 @@ record PlaceServer(ServerProcess process, String url) implements AutoCloseable {
     }
 
     /** Returns a client that uses neither the machine's credentials nor its configuration. */
-    private static S3Client client(String endpoint, List<ExecutionInterceptor> observers) {
+    static S3Client client(String endpoint, List<ExecutionInterceptor> observers) {
         System.setProperty("aws.disableEc2Metadata", "true");
         return S3Client.builder()
                 .overrideConfiguration(settings -> settings.executionInterceptors(observers)
