@@ -103,17 +103,45 @@ enum Episode {
         }
     },
 
-    /** Damages the final backup, or any stream of the log. */
-    DAMAGED_STREAM {
+    /** Damages the final backup, or any object of a stopped cluster with a log. */
+    DAMAGE_AFTER_STOP {
         @Override
         void run(Life life) {
+            if (life.shipsLog()) {
+                age(life);
+                DamageScenarios.afterStop(life, Damage.random(life));
+                return;
+            }
             life.stopAndWait(life.all());
             life.database.tamper();
-            String damaged = life.writesBackups ? "-final" : life.pick(List.copyOf(life.database.streams.keySet()));
             life.database.streams.replaceAll(
-                    (name, bytes) -> name.endsWith(damaged) ? Arrays.copyOf(bytes, bytes.length / 2) : bytes);
+                    (name, bytes) -> name.endsWith("-final") ? Arrays.copyOf(bytes, bytes.length / 2) : bytes);
             life.allowLoss();
             life.startSome(life.random.nextInt(1, 3));
+        }
+    },
+
+    /** Damages any object of a running cluster with a log, before a verification or a stop. */
+    DAMAGE_WHILE_RUNNING {
+        @Override
+        void run(Life life) {
+            age(life);
+            if (life.shipsLog() && life.chance(2)) {
+                DamageScenarios.beforeStop(life, Damage.random(life));
+            } else if (life.shipsLog()) {
+                DamageScenarios.beforeVerification(life, Damage.random(life));
+                LOST_LONE_INSTANCE.run(life);
+            }
+        }
+    },
+
+    /** Restores the log through connections that break. */
+    BROKEN_DOWNLOADS {
+        @Override
+        void run(Life life) {
+            if (life.shipsLog()) {
+                DamageScenarios.breakDownloads(life, life.random.nextInt(1, 3));
+            }
         }
     },
 
@@ -316,6 +344,11 @@ enum Episode {
     static final Set<Episode> PLANNED = Set.of(ROLLOUT, CHANGED_WAIT, REPLACEMENT, SCALING, SCALING_TO_ZERO);
 
     abstract void run(Life life);
+
+    /** Lets the log collect segments, and sometimes a spare base. */
+    private static void age(Life life) {
+        life.pass(life.between(0, 25 * SECOND));
+    }
 
     private static void growToTwo(Life life) {
         if (life.instances.size() == 1) {

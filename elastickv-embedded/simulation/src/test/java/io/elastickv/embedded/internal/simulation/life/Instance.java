@@ -36,7 +36,6 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,7 +138,7 @@ final class Instance extends SimulatedProcess {
                 .address(address(), Elastickv.DEFAULT_PORT)
                 .shards(life.shards);
         if (life.hasMeetingPlace) {
-            builder.meetingPlace(database.new Connection(this)).backups(life.backupInterval, 2);
+            builder.meetingPlace(database.connect(this)).backups(life.backupInterval, 2);
         }
         if (life.hasMeetingPlace && !storageless) {
             builder.waitForMeetingPlace(wait);

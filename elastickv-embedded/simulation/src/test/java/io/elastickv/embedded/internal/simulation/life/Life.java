@@ -39,7 +39,11 @@ final class Life {
         DISK_GOES_BACK,
         CUT_USES_AN_OLD_REPORT,
         LOG_IS_NOT_FENCED,
-        COMMIT_DOES_NOT_WAIT
+        COMMIT_DOES_NOT_WAIT,
+        WRITER_READS_FROM_A_CACHE,
+        RESTORE_SKIPS_INTACT_SEGMENTS,
+        OLD_HEAD_REPLACES_A_DAMAGED_ONE,
+        DELETE_KEEPS_THE_STREAM
     }
 
     private static final long POLL_NANOS = 500 * MILLI;
@@ -72,6 +76,7 @@ final class Life {
     long maxClockErrorMillis;
     Duration backupInterval;
     boolean hasMeetingPlace = true;
+    boolean billsRequests;
     boolean hasTraffic;
     boolean hasSmallWriteAheadLog;
     LogLimits logLimits;
@@ -135,6 +140,7 @@ final class Life {
         List<MeetingPlaceWait> allowed =
                 writesBackups ? List.of(MeetingPlaceWait.NEVER) : List.of(MeetingPlaceWait.values());
         this.waits = chance(8) ? allowed : List.of(pick(allowed));
+        this.billsRequests = seed % 4 == 3;
         this.hasTraffic = chance(2);
         this.hasSmallWriteAheadLog = chance(5);
         this.logLimits = chance(3)
@@ -176,7 +182,8 @@ final class Life {
 
     private void live() {
         trace(founding + ", shards " + shards + ", acceptsLoss " + acceptsLoss + ", leaseReads " + leaseReads
-                + ", waits " + waits + ", writesBackups " + writesBackups + ", small log " + hasSmallWriteAheadLog);
+                + ", waits " + waits + ", writesBackups " + writesBackups + ", small log " + hasSmallWriteAheadLog
+                + ", billed " + billsRequests);
         founding.run(this);
         if (shipsLog() && chance(4)) {
             log.awaitShipped(10 * SECOND);

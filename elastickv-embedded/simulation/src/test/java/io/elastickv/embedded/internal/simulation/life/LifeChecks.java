@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -17,12 +18,16 @@ import org.jspecify.annotations.Nullable;
 /** Checks the cluster's record against ADR 0081, and tells whether the cluster has settled. */
 final class LifeChecks {
     static final String RECORD_GOES_BACK = "the record goes back";
+    static final String NEEDLESS_LOSS = "a loss is recorded needlessly";
 
     /** Whether the faults since the cluster last settled justify a reported loss. */
     boolean lossIsAllowed;
 
     /** Whether a node may be taken over or ask for its restart, although nothing is lost. */
     boolean failureIsAllowed;
+
+    /** The texts of the cluster's record without damage. A damaged record counts as missing. */
+    final Set<String> intactRecords = new HashSet<>();
 
     private final Life life;
     private long losses;
@@ -52,7 +57,7 @@ final class LifeChecks {
         }
         acceptedLosses = after.acceptedLosses();
         holdsUpgrades = false;
-        life.check(lossIsAllowed, () -> "a loss is recorded needlessly: " + after.values("lastLoss"));
+        life.check(lossIsAllowed, () -> NEEDLESS_LOSS + ": " + after.values("lastLoss"));
         life.check(
                 life.acceptsLoss || before.values("accepted").contains("true"),
                 () -> "a loss is recorded that nobody has accepted");

@@ -1,15 +1,19 @@
 package io.elastickv.embedded.internal.simulation.life;
 
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.LoggerContext;
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import java.time.Duration;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -25,10 +29,12 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("simulation")
 class LifeSimulationTest
-        implements EvictionScripts,
+        implements DamageScripts,
+                EvictionScripts,
                 FormationScripts,
                 HandOverScripts,
                 LeaseScripts,
+                LogUpkeepScripts,
                 LossScripts,
                 NewcomerScripts,
                 PolicyScripts,
@@ -130,6 +136,56 @@ class LifeSimulationTest
             life.counters.requireService(life.startSettled(1).get(0));
             life.pass(SECOND);
         });
+    }
+
+    @Test
+    void findsAVerificationThatMissesDamage() {
+        assertFound(
+                Life.Bug.WRITER_READS_FROM_A_CACHE,
+                DamageScenarios.UNREPAIRED,
+                flip(Damage.Part.SNAPSHOT, DamageScenarios::beforeVerification));
+    }
+
+    @Test
+    void findsAStopThatMissesDamage() {
+        assertFound(
+                Life.Bug.WRITER_READS_FROM_A_CACHE,
+                LifeChecks.NEEDLESS_LOSS,
+                flip(Damage.Part.SEGMENT, DamageScenarios::beforeStop));
+    }
+
+    @Test
+    void findsARestoreThatGoesBackTooFar() {
+        assertFound(
+                Life.Bug.RESTORE_SKIPS_INTACT_SEGMENTS,
+                DamageScenarios.TOO_OLD,
+                flip(Damage.Part.SEGMENT, DamageScenarios::afterStop));
+    }
+
+    @Test
+    void findsASilentlyShorterLog() {
+        assertFound(
+                Life.Bug.OLD_HEAD_REPLACES_A_DAMAGED_ONE,
+                DamageScenarios.TOO_OLD,
+                flip(Damage.Part.HEAD, DamageScenarios::afterStop));
+    }
+
+    @Test
+    void findsADeletedValueThatStays() {
+        assertFound(Life.Bug.DELETE_KEEPS_THE_STREAM, STAYS, life -> {
+            life.backupInterval = Duration.ofSeconds(10);
+            LogUpkeepScripts.deleteAndAwait(life, Duration.ofSeconds(30), AsyncKeyValueStore::delete);
+        });
+    }
+
+    private static Consumer<Life> flip(Damage.Part part, BiConsumer<Life, Damage> scenario) {
+        return life -> {
+            life.acceptsLoss = true;
+            life.logLimits = new LogLimits(1, 1_000, 1_000, 200, 1_000_000);
+            life.startSettled(1);
+            life.pass(6 * SECOND);
+            scenario.accept(life, new Damage(part, Damage.Kind.FLIP));
+        };
     }
 
     @Test

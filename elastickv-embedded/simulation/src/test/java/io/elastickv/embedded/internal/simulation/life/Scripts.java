@@ -36,6 +36,7 @@ final class Scripts {
         life.shards = 2;
         life.waits = List.of(MeetingPlaceWait.NEVER);
         life.writesBackups = false;
+        life.billsRequests = false;
         life.hasTraffic = false;
         life.hasSmallWriteAheadLog = false;
         life.acceptsLoss = false;

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.simulation.life;
 
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
@@ -9,10 +10,14 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.file.NoSuchFileException;
+import java.sql.Connection;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -53,11 +58,20 @@ final class SimulatedDatabase {
     /** When a record or stream was last written. */
     long writtenNanos;
 
+    /** The cluster's record. */
+    MeetingPlace.@Nullable Entry record;
+
+    /** How often each stream was opened, and how many of these first downloads break. */
+    final Map<String, Integer> downloads = new TreeMap<>();
+
+    final Map<String, Integer> brokenDownloads = new TreeMap<>();
+
+    long requests;
+
     private final Set<String> usedTexts = new HashSet<>();
     private final Set<String> usedStreams = new HashSet<>();
     private final Set<String> unfinishedStreams = new HashSet<>();
     private final Life life;
-    private MeetingPlace.@Nullable Entry record;
 
     SimulatedDatabase(Life life) {
         this.life = life;
@@ -98,7 +112,7 @@ final class SimulatedDatabase {
     }
 
     List<String> lines() {
-        return record == null
+        return record == null || !life.checks.intactRecords.contains(record.text())
                 ? List.of()
                 : record.text().lines().filter(line -> line.contains("=")).toList();
     }
@@ -120,15 +134,26 @@ final class SimulatedDatabase {
         String old = record.text();
         String body = old.substring(0, old.lastIndexOf('\n', old.length() - 2) + 1);
         String text = CheckedText.seal(body.replaceAll("(?m)^" + regex + "\n", ""));
+        setRecord(text);
+    }
+
+    private void setRecord(String text) {
+        life.checks.intactRecords.add(text);
         record = new MeetingPlace.Entry(text, text);
     }
 
+    private static boolean matches(MeetingPlace.@Nullable Entry expected, MeetingPlace.@Nullable Entry stored) {
+        return expected == null
+                ? stored == null
+                : stored != null && stored.version().equals(expected.version());
+    }
+
     private boolean write(Instance writer, MeetingPlace.@Nullable Entry expected, String text) {
-        if (!Objects.equals(expected, record) && life.bug != Life.Bug.DATABASE_DOES_NOT_COMPARE) {
+        if (!matches(expected, record) && life.bug != Life.Bug.DATABASE_DOES_NOT_COMPARE) {
             return false;
         }
         SimulatedDatabase before = dump();
-        record = new MeetingPlace.Entry(text, text);
+        setRecord(text);
         if (life.isTraced()) {
             life.trace(writer + " writes " + linesNotIn(before) + " over " + before.linesNotIn(this));
         }
@@ -139,7 +164,7 @@ final class SimulatedDatabase {
     }
 
     private boolean writeLog(Instance writer, String name, MeetingPlace.@Nullable Entry expected, String text) {
-        boolean unchanged = Objects.equals(expected, logRecords.get(name))
+        boolean unchanged = matches(expected, logRecords.get(name))
                 || (life.bug == Life.Bug.LOG_IS_NOT_FENCED && writer.isTakenOver);
         if (unchanged) {
             logRecords.put(name, new MeetingPlace.Entry(text, text));
@@ -157,15 +182,45 @@ final class SimulatedDatabase {
                 .toList();
     }
 
+    /** Returns the names of the log's records and streams that contain the ASCII text. */
+    List<String> holdersOf(String text) {
+        Map<String, byte[]> contents = new TreeMap<>(streams);
+        logRecords.forEach((name, entry) ->
+                contents.put(name, Base64.getDecoder().decode(entry.text().split(" ", 2)[1])));
+        contents.values().removeIf(bytes -> !new String(bytes, ISO_8859_1).contains(text));
+        return List.copyOf(contents.keySet());
+    }
+
+    MeetingPlace connect(Instance instance) {
+        return life.billsRequests ? new BilledConnection(instance) : new Connection(instance);
+    }
+
+    private final class BilledConnection extends Connection implements MeetingStore.Holder {
+        BilledConnection(Instance instance) {
+            super(instance);
+        }
+
+        @Override
+        public MeetingStore store() {
+            return new BilledStore(this);
+        }
+    }
+
     /** The meeting place as one process sees it. */
-    final class Connection implements MeetingPlace {
+    class Connection implements MeetingPlace {
         private final Instance instance;
+        private final Map<String, byte[]> cache = new HashMap<>();
 
         Connection(Instance instance) {
             this.instance = instance;
         }
 
         private <T> T call(Supplier<T> call) throws IOException {
+            requests++;
+            return exchange(call);
+        }
+
+        private <T> T exchange(Supplier<T> call) throws IOException {
             Fault fault = instance.databaseFault;
             long nanos = switch (fault) {
                 case SLOW -> life.between(100 * MILLI, 3 * SECOND);
@@ -197,8 +252,7 @@ final class SimulatedDatabase {
 
         @Override
         public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
-            // The copy of the head fences nobody, and a repair writes the same text again.
-            checkWrite(name, usedTexts.add(text) || name.equals("log-copy"));
+            checkWrite(name, usedTexts.add(text));
             boolean ofCluster = name.equals("cluster");
             if (ofCluster || life.chance(10)) {
                 life.chaos.atCriticalMoment(instance);
@@ -220,18 +274,34 @@ final class SimulatedDatabase {
             life.chaos.atCriticalMoment(instance);
             call(() -> streams.putIfAbsent(name, new byte[0]));
             instance.park(life.between(0, life.chance(20) ? SECOND : 20 * MILLI));
-            call(() -> streams.put(name, bytes));
+            exchange(() -> streams.put(name, bytes));
+            if (life.bug == Life.Bug.WRITER_READS_FROM_A_CACHE) {
+                cache.put(name, bytes);
+            }
             unfinishedStreams.remove(name);
         }
 
         @Override
         public InputStream readStream(String name) throws IOException {
             life.check(!unfinishedStreams.contains(name), () -> "an unfinished stream is read: " + name);
-            byte[] bytes = call(() -> streams.get(name));
+            byte[] bytes = call(() -> cache.getOrDefault(name, streams.get(name)));
+            // An application's own meeting place may report a missing stream like any other failure.
+            if (bytes == null && instance.machine % 2 == 0) {
+                throw new NoSuchFileException(name);
+            }
             if (bytes == null || streamsAreUnreadable) {
                 throw new IOException("the stream " + name + " cannot be read");
             }
-            return new ByteArrayInputStream(bytes);
+            boolean breaks = downloads.merge(name, 1, Integer::sum) <= brokenDownloads.getOrDefault(name, 0);
+            if (!breaks && (instance.databaseFault != Fault.LOSSY || life.chance(2))) {
+                return new ByteArrayInputStream(bytes);
+            }
+            InputStream start = new ByteArrayInputStream(bytes, 0, life.random.nextInt(bytes.length + 1));
+            InputStream rest = InputStream.nullInputStream();
+            if (!breaks || life.chance(2)) {
+                rest.close(); // The download fails. Otherwise, it ends early without an error.
+            }
+            return new SequenceInputStream(start, rest);
         }
 
         @Override
@@ -241,19 +311,26 @@ final class SimulatedDatabase {
 
         @Override
         public void deleteStream(String name) throws IOException {
-            call(() -> streams.remove(name));
+            call(() -> life.bug == Life.Bug.DELETE_KEEPS_THE_STREAM ? null : streams.remove(name));
         }
     }
 
     /** Reads the log at once and without faults, for the checks. */
     final class Inspection implements MeetingStore {
+        final Set<String> readNames = new HashSet<>();
+
         @Override
         public Optional<Entry> read(String name) {
+            readNames.add(name);
             return Optional.ofNullable(logRecords.get(name)).map(found -> new Entry(found.text(), found.version()));
         }
 
         @Override
-        public InputStream readStream(String name) {
+        public InputStream readStream(String name) throws IOException {
+            readNames.add(name);
+            if (!streams.containsKey(name)) {
+                throw new NoSuchFileException(name);
+            }
             return new ByteArrayInputStream(streams.get(name));
         }
 

@@ -7,22 +7,28 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.shipping.stored.LogReplay;
+import io.elastickv.embedded.internal.node.shipping.stored.LogVerifier;
 import io.elastickv.embedded.internal.node.shipping.stored.RestorePoint;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.node.shipping.stored.Succession;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Replays the log in the meeting place at random moments, and checks it against ADR 0087. */
@@ -36,6 +42,15 @@ final class StoredLogChecks {
     /** How often the log has been interrupted, so that it needed a new base. */
     int gaps;
 
+    /** The first head with a base. */
+    MeetingPlace.@Nullable Entry firstHead;
+
+    /** The present state of every head so far, with the newest first. */
+    private final List<RestorePoint> stored = new ArrayList<>();
+
+    /** The base before the present one, unless a gap separates the two. */
+    private RestorePoint.@Nullable Base spare;
+
     private final Life life;
     private final Path scratch = MemoryFiles.create(null).resolve("snapshot");
     private @Nullable ShippedLog last;
@@ -45,8 +60,12 @@ final class StoredLogChecks {
     }
 
     ShippedLog read() {
+        return read(life.database.new Inspection());
+    }
+
+    private static ShippedLog read(MeetingStore place) {
         try {
-            return ShippedLog.read(life.database.new Inspection());
+            return ShippedLog.read(place);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -57,6 +76,9 @@ final class StoredLogChecks {
         ShippedLog before = last;
         ShippedLog log = read();
         last = log;
+        if (name.equals("log")) {
+            noteHead(before, log);
+        }
         if (life.isTraced() && (before == null || !describe(before).equals(describe(log)))) {
             life.trace(writer + " writes " + name + ": " + describe(log));
         }
@@ -68,6 +90,90 @@ final class StoredLogChecks {
         if (life.chance(life.bug == Life.Bug.NONE ? 25 : 2)) {
             life.threads.time.after(life.between(0, 100 * MILLI), this::check);
         }
+    }
+
+    private void noteHead(@Nullable ShippedLog before, ShippedLog log) {
+        if (before == null || !before.hasBase() || !log.hasBase() || isTampered) {
+            spare = null;
+        } else if (!newest(before).base().equals(newest(log).base())) {
+            spare = newest(before).base();
+        }
+        if (log.hasBase()) {
+            stored.add(0, newest(log));
+            firstHead = firstHead == null ? life.database.logRecords.get("log") : firstHead;
+        }
+    }
+
+    /** Returns whether the remaining streams lead to the end of the log, from the present base or from the spare. */
+    boolean reachesEnd(ShippedLog log) {
+        RestorePoint end = newest(log);
+        return countersAt(log, end).isPresent()
+                || (spare != null
+                        && countersAt(log, new RestorePoint(spare, end.endSegment(), end.millis()))
+                                .isPresent());
+    }
+
+    /** Returns the counters of the newest state that any head has named, and whose streams are kept and intact. */
+    Map<Bytes, Long> newestRemaining(ShippedLog log) {
+        Set<String> kept = log.streams();
+        return stored.stream()
+                .filter(point -> kept.stream()
+                        .anyMatch(name -> name.startsWith(point.base().name() + "-")))
+                .flatMap(point -> countersAt(log, point).stream())
+                .findFirst()
+                .orElse(Map.of());
+    }
+
+    /** Returns the counters of a state, or nothing if the state cannot be restored. */
+    private Optional<Map<Bytes, Long>> countersAt(ShippedLog log, RestorePoint point) {
+        try (LogReplay state = replay(log, point)) {
+            return Optional.of(life.counters.acknowledged().keySet().stream()
+                    .collect(Collectors.toMap(key -> key, key -> Traffic.number(valueIn(state, key)))));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the names of the records and streams that a restore of the present state reads. */
+    Set<String> readByRestore() {
+        SimulatedDatabase.Inspection place = life.database.new Inspection();
+        ShippedLog log = read(place);
+        countersAt(log, newest(log));
+        return place.readNames;
+    }
+
+    /** Describes the damage of a record or of a listed state, or returns null. */
+    @Nullable
+    String damage() {
+        ShippedLog log = read();
+        if (!isRestorable() || !life.database.logRecords.containsKey("log-copy")) {
+            return describe(log) + " in " + life.database.logRecords.keySet();
+        }
+        try {
+            for (RestorePoint point : log.points()) {
+                replay(log, point).close();
+            }
+            return LogVerifier.onRequest(log).damage().stream()
+                    .findFirst()
+                    .map(Throwable::getMessage)
+                    .orElse(null);
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    /** Returns the records and streams without each of which none of the listed states could be restored. */
+    List<String> indispensable() {
+        return readByRestore().stream()
+                .filter(name -> {
+                    SimulatedDatabase rest = life.database.dump();
+                    rest.logRecords.remove(name);
+                    rest.streams.remove(name);
+                    ShippedLog log = read(rest.new Inspection());
+                    return log.points().stream()
+                            .allMatch(point -> countersAt(log, point).isEmpty());
+                })
+                .toList();
     }
 
     private static String describe(ShippedLog log) {
