@@ -54,6 +54,7 @@ final class StoredLogChecks {
     private final Life life;
     private final Path scratch = MemoryFiles.create(null).resolve("snapshot");
     private @Nullable ShippedLog last;
+    private long changedNanos;
 
     StoredLogChecks(Life life) {
         this.life = life;
@@ -76,6 +77,7 @@ final class StoredLogChecks {
         ShippedLog before = last;
         ShippedLog log = read();
         last = log;
+        changedNanos = before != null && log.positions().equals(before.positions()) ? changedNanos : life.now();
         if (name.equals("log")) {
             noteHead(before, log);
         }
@@ -276,11 +278,17 @@ final class StoredLogChecks {
     /** Stops the clients, and requires that the writes to the meeting place end too. */
     void awaitSilence() {
         life.isIdle = true;
+        changedNanos = life.now();
+        // Two bases follow the last entry, and the period before the spare expires one interval later.
+        long upkeepNanos = 3 * life.backupInterval.toNanos() + 10 * SECOND;
         life.await(
                 "an idle cluster keeps writing",
-                240 * SECOND,
+                240 * SECOND + upkeepNanos,
                 () -> life.now() - life.database.writtenNanos > life.backupInterval.toNanos() + 5 * SECOND
                         ? null
                         : read().positions().toString());
+        life.check(
+                life.database.writtenNanos - changedNanos < upkeepNanos,
+                () -> "an idle cluster writes long after its last entry");
     }
 }
