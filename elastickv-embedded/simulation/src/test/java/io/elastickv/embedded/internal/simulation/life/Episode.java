@@ -200,7 +200,8 @@ enum Episode {
                 life.pass(185 * SECOND); // The promise is for instances whose own probation is over.
             }
             List<Instance> old = life.all();
-            List<Instance> bad = life.startSome(life.random.nextInt(1, 5));
+            // Cluster version 4 has no probation, so several new instances could be the majority.
+            List<Instance> bad = life.startSome(life.writesBackups ? 1 : life.random.nextInt(1, 5));
             life.pass(life.between(0, 8 * SECOND));
             bad.forEach(Instance::end);
             awaitService(life, old, old.size());
