@@ -117,6 +117,7 @@
         <reactive-streams.version>1.0.4</reactive-streams.version>
         <h2.version>2.5.252</h2.version>
         <hikaricp.version>5.1.0</hikaricp.version>
+        <tomcat-jdbc.version>10.1.34</tomcat-jdbc.version>
         <mariadb.version>4.0.0</mariadb.version>
         <postgresql.version>42.7.13</postgresql.version>
         <jedis.version>7.5.3</jedis.version>

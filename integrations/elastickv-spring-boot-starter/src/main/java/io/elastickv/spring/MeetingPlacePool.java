@@ -20,15 +20,20 @@ import org.springframework.util.ReflectionUtils;
 final class MeetingPlacePool {
     private static final Pattern NAMES_USER = Pattern.compile("(?i)[?&;]user=");
 
-    /** The sizes under the names of HikariCP, Tomcat's pool and DBCP. Each pool ignores the other pools' names. */
-    private static final Map<String, Integer> SIZES = Map.of(
+    /**
+     * The settings under the names of HikariCP, Tomcat's pool and DBCP. Each pool ignores the other pools' names.
+     * Without validation, Tomcat's pool would lend a broken connection forever.
+     */
+    private static final Map<String, Object> SETTINGS = Map.of(
             "maximum-pool-size", 4,
             "minimum-idle", 0,
             "max-active", 4,
             "max-total", 4,
             "max-idle", 4,
             "min-idle", 0,
-            "initial-size", 0);
+            "initial-size", 0,
+            "test-on-borrow", true,
+            "validation-query-timeout", 5);
 
     private MeetingPlacePool() {}
 
@@ -49,7 +54,7 @@ final class MeetingPlacePool {
                     .password(environment.getProperty("spring.datasource.password"));
         }
         DataSource pool = builder.build();
-        new Binder(new MapConfigurationPropertySource(SIZES)).bind("", Bindable.ofInstance(pool));
+        new Binder(new MapConfigurationPropertySource(SETTINGS)).bind("", Bindable.ofInstance(pool));
         return pool;
     }
 
