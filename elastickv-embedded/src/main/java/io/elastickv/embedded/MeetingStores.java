@@ -3,21 +3,32 @@ package io.elastickv.embedded;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between the public {@link MeetingPlace} and the internal {@link MeetingStore}. */
 final class MeetingStores {
+    /** The custom meeting place in which this thread is reading a record. */
+    private static final ThreadLocal<Custom> READER = new ThreadLocal<>();
+
     private MeetingStores() {}
 
     static MeetingStore of(MeetingPlace place) {
-        return place instanceof MeetingStore.Holder builtIn ? builtIn.store() : new Custom(place);
+        // A proxy, as in Spring AOP, has all interfaces of its target, and must not be bypassed.
+        return place instanceof MeetingStore.Holder builtIn && !Proxy.isProxyClass(place.getClass())
+                ? builtIn.store()
+                : new Custom(place);
     }
 
     record BuiltIn(MeetingStore store) implements MeetingPlace, MeetingStore.Holder {
         @Override
         public Optional<MeetingPlace.Entry> read(String name) throws IOException {
+            Custom wrapper = READER.get();
+            if (wrapper != null) {
+                wrapper.onDelegation(store);
+            }
             return store.read(name).map(found -> new MeetingPlace.Entry(found.text(), found.version()));
         }
 
@@ -54,10 +65,49 @@ final class MeetingStores {
         }
     }
 
-    private record Custom(MeetingPlace place) implements MeetingStore {
+    /**
+     * The application's implementation. A wrapper around a built-in meeting place cannot pass a reservation on, so the
+     * wrapped store is reserved when a read reaches it.
+     */
+    private static final class Custom implements MeetingStore {
+        private final MeetingPlace place;
+
+        // Both fields are guarded by this object.
+        private int nodes;
+        private @Nullable AutoCloseable wrappedReservation;
+
+        Custom(MeetingPlace place) {
+            this.place = place;
+        }
+
+        @Override
+        public synchronized AutoCloseable reserve() {
+            nodes++;
+            return this::release;
+        }
+
+        synchronized void onDelegation(MeetingStore wrapped) {
+            if (nodes > 0 && wrappedReservation == null) {
+                wrappedReservation = wrapped.reserve();
+            }
+        }
+
+        private synchronized void release() throws Exception {
+            AutoCloseable reservation = wrappedReservation;
+            if (--nodes == 0 && reservation != null) {
+                wrappedReservation = null;
+                reservation.close();
+            }
+        }
+
         @Override
         public Optional<MeetingStore.Entry> read(String name) throws IOException {
-            return place.read(name).map(found -> new MeetingStore.Entry(found.text(), found.version()));
+            READER.set(this);
+            try {
+                return place.read(name).map(found -> new MeetingStore.Entry(found.text(), found.version()));
+            } finally {
+                READER.remove();
+            }
         }
 
         @Override
