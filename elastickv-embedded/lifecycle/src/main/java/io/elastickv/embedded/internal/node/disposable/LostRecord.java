@@ -46,6 +46,10 @@ final class LostRecord {
         if (!cluster.isEmpty() || streams.stream().anyMatch(name -> name.startsWith("log-"))) {
             record.version = ClusterFeature.SHIPPED_LOG.version();
         }
+        // The copy exists only beside a head of the second format, which release 0.4.0 would take for damage.
+        if (record.allowsLog() && place.read("log-copy").isPresent()) {
+            record.version = ClusterFeature.LOG_HISTORY.version();
+        }
         if (isUsed || record.allowsLog() || !record.backups.isEmpty()) {
             record.start(cluster.isEmpty() ? UNKNOWN_CLUSTER : cluster);
             record.upload = ClusterRecord.REBUILT;

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import io.elastickv.embedded.internal.node.shipping.stored.ShippedLogWriter;
 import io.elastickv.embedded.internal.raft.core.model.Pair;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
@@ -187,6 +188,21 @@ class RecordRepairTest extends Environment {
         });
 
         assertThat(assertRepaired().members()).containsExactly(SELF, PARTNER);
+    }
+
+    @Test
+    void aRebuiltRecordShutsOutTheReleasesThatCannotReadTheHead() throws IOException {
+        ShippedLogWriter writer = ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, false);
+        writer.restart("today", Map.of(), false, 1);
+        writer.sweep().run(() -> null);
+        assertThat(LostRecord.rebuild(place, Environment.SYSTEM, true, 1).version)
+                .isEqualTo(5);
+
+        writer.keepHistory();
+        writer.restart("today", Map.of(), false, 2);
+        writer.sweep().run(() -> null);
+        assertThat(LostRecord.rebuild(place, Environment.SYSTEM, true, 2).version)
+                .isEqualTo(6);
     }
 
     @Test
