@@ -35,7 +35,8 @@ final class KeptConnectionIT {
     /** The connections that the meeting place has borrowed. */
     private final List<Connection> lent = new CopyOnWriteArrayList<>();
 
-    private final MeetingStore place = new JdbcMeetingPlace(recording(), "default");
+    private final DataSource source = recording();
+    private final MeetingStore place = new JdbcMeetingPlace(source, "default");
 
     private DataSource recording() {
         return (DataSource) Proxy.newProxyInstance(
@@ -89,6 +90,35 @@ final class KeptConnectionIT {
                 done.set(true);
             }
             assertThat(uploads.get()).isTrue();
+        }
+    }
+
+    @Test
+    void twoMeetingPlacesOnOnePoolShareTheConnection() throws Exception {
+        MeetingStore other = new JdbcMeetingPlace(source, "other");
+        try (AutoCloseable node = reserveOneOfThree();
+                Connection first = pool.getConnection();
+                Connection second = pool.getConnection();
+                AutoCloseable otherNode = other.reserve()) {
+            assertThat(other.read("cluster")).isEmpty();
+        }
+    }
+
+    @Test
+    void aHikariPoolGrowsIfTheApplicationLeavesTooFewConnectionsForTheProbe() throws Exception {
+        try (HikariDataSource hikari = new HikariDataSource()) {
+            hikari.setJdbcUrl(url);
+            hikari.setMaximumPoolSize(3);
+            MeetingStore busy = new JdbcMeetingPlace(hikari, "default");
+            try (Connection listener = hikari.getConnection();
+                    AutoCloseable node = busy.reserve()) {
+                await().until(() -> hikari.getMaximumPoolSize() == 4);
+                try (Connection first = hikari.getConnection();
+                        Connection second = hikari.getConnection()) {
+                    assertThat(busy.read("cluster")).isEmpty();
+                }
+            }
+            await().until(() -> hikari.getMaximumPoolSize() == 3);
         }
     }
 

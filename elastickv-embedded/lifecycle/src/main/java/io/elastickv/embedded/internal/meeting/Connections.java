@@ -3,6 +3,9 @@ package io.elastickv.embedded.internal.meeting;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +20,15 @@ final class Connections {
         T apply(Connection connection) throws SQLException, E;
     }
 
+    private record Shared(KeptConnection connection, int nodes) {}
+
+    /** The data sources of the running nodes. A connection for each meeting place could use a pool up. */
+    @GuardedBy("RESERVED")
+    private static final Map<DataSource, Shared> RESERVED = new IdentityHashMap<>();
+
     private final DataSource dataSource;
     private final PoolGrowth growth;
     private volatile @Nullable KeptConnection kept;
-
-    @GuardedBy("this")
-    private int nodes;
 
     Connections(DataSource dataSource) {
         this.dataSource = dataSource;
@@ -30,18 +36,29 @@ final class Connections {
     }
 
     /** Keeps a connection until each result of this method has been closed once. */
-    synchronized AutoCloseable reserve() {
-        KeptConnection shared = kept == null ? KeptConnection.start(dataSource, growth) : kept;
-        kept = shared;
-        nodes++;
-        return () -> release(shared);
+    AutoCloseable reserve() {
+        Shared shared;
+        synchronized (RESERVED) {
+            Shared earlier = RESERVED.get(dataSource);
+            shared = earlier == null
+                    ? new Shared(KeptConnection.start(dataSource, growth), 1)
+                    : new Shared(earlier.connection(), earlier.nodes() + 1);
+            RESERVED.put(dataSource, shared);
+        }
+        kept = shared.connection();
+        return this::release;
     }
 
-    private synchronized void release(KeptConnection shared) {
-        if (--nodes == 0) {
-            kept = null;
-            shared.close();
+    private void release() {
+        Shared shared;
+        synchronized (RESERVED) {
+            shared = Objects.requireNonNull(RESERVED.remove(dataSource));
+            if (shared.nodes() > 1) {
+                RESERVED.put(dataSource, new Shared(shared.connection(), shared.nodes() - 1));
+                return;
+            }
         }
+        shared.connection().close();
     }
 
     <T, E extends Exception> T use(Use<T, E> use) throws SQLException, E {

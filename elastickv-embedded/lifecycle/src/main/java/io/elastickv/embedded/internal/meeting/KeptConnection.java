@@ -39,6 +39,7 @@ final class KeptConnection {
     private static final long STALL_NANOS = 2_000_000_000L;
 
     private final DataSource dataSource;
+    private final PoolGrowth growth;
     private final ExecutorService threads = Environment.SYSTEM.newPool("elastickv-jdbc", Environment.UNBOUNDED);
     private final OncePerInterval stallWarnings = new OncePerInterval(Duration.ofMinutes(1));
     private final OncePerInterval poolWarnings = new OncePerInterval(Duration.ofMinutes(1));
@@ -64,22 +65,34 @@ final class KeptConnection {
     @GuardedBy("this")
     private boolean closed;
 
+    @GuardedBy("this")
+    private PoolGrowth.@Nullable Slot slot;
+
     /** Whether the pool is known to be large enough. Until then, no connection is kept. */
     private volatile boolean keeps;
 
     /** Whether the last probe has held a connection in vain, and may have delayed the application. */
     private volatile boolean probeTimedOut;
 
-    private KeptConnection(DataSource dataSource) {
+    private KeptConnection(DataSource dataSource, PoolGrowth growth) {
         this.dataSource = dataSource;
+        this.growth = growth;
     }
 
     static KeptConnection start(DataSource dataSource, PoolGrowth growth) {
-        KeptConnection kept = new KeptConnection(dataSource);
-        PoolGrowth.Slot slot = growth.addIfExhaustedOrBelow(LEAST_POOL_SIZE);
-        kept.keeps = slot != null;
-        kept.threads.execute(() -> kept.maintain(slot));
+        KeptConnection kept = new KeptConnection(dataSource, growth);
+        kept.growIfNeeded();
+        kept.threads.execute(kept::maintain);
         return kept;
+    }
+
+    private synchronized void growIfNeeded() {
+        if (!keeps && !closed) {
+            slot = growth.addIfExhaustedOrBelow(LEAST_POOL_SIZE);
+            if (slot != null) {
+                keeps = true;
+            }
+        }
     }
 
     /** One statement's use of a connection. */
@@ -215,6 +228,7 @@ final class KeptConnection {
             keeps = true;
         } catch (TimeoutException | BrokenBarrierException e) {
             probeTimedOut = true;
+            growIfNeeded();
         }
     }
 
@@ -245,7 +259,7 @@ final class KeptConnection {
         }
     }
 
-    private void maintain(PoolGrowth.@Nullable Slot slot) {
+    private void maintain() {
         long probeTick = 0;
         long probeGap = 1;
         for (long tick = 0; ; tick++) {
@@ -266,13 +280,15 @@ final class KeptConnection {
         }
         Thread.interrupted(); // A pool may discard a connection that an interrupted thread returns.
         Connection last;
+        PoolGrowth.Slot added;
         synchronized (this) {
+            added = slot;
             last = idle;
             idle = null;
         }
         giveBack(last);
-        if (slot != null) {
-            slot.remove(last);
+        if (added != null) {
+            added.remove(last);
         }
     }
 
