@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,7 @@ final class Connections {
 
     /** The data sources of the running nodes. A connection for each meeting place could use a pool up. */
     @GuardedBy("RESERVED")
-    private static final Map<DataSource, Shared> RESERVED = new IdentityHashMap<>();
+    private static final IdentityHashMap<DataSource, Shared> RESERVED = new IdentityHashMap<>();
 
     private final DataSource dataSource;
     private final PoolGrowth growth;
