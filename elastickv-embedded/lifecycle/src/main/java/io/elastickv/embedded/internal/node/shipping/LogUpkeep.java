@@ -108,7 +108,9 @@ final class LogUpkeep {
         @Override
         public void beforeStream() throws IOException {
             pause(NANOS_PER_STREAM);
-            for (int seconds = 0; seconds < YIELD_SECONDS && !task.place().hasRoom(2); seconds++) {
+            // Waiting writes ignore the budget, so it may never have room.
+            int mostSeconds = task.local().policy().isWaiting() ? 1 : YIELD_SECONDS;
+            for (int seconds = 0; seconds < mostSeconds && !task.place().hasRoom(2); seconds++) {
                 pause(SECOND);
             }
         }

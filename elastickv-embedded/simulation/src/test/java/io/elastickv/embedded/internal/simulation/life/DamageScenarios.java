@@ -62,6 +62,7 @@ final class DamageScenarios {
             life.database.streams.keySet().removeIf(name -> !name.contains("-base"));
         } else if (life.bug == Life.Bug.OLD_HEAD_REPLACES_A_DAMAGED_ONE) {
             life.database.logRecords.put("log", life.log.firstHead);
+            life.database.logRecords.remove("log-copy");
         }
 
         boolean wasIdle = life.isIdle;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
 import java.time.Duration;
@@ -100,6 +101,20 @@ interface LogUpkeepScripts {
     default void aBusyInstanceSendsAtMostTwoBilledRequestsPerSecond() {
         countRequests(2, 100);
         countRequests(8, 50_000);
+    }
+
+    @Test
+    default void waitingWritesDoNotStarveTheVerificationOfABilledLog() {
+        script(life -> {
+            life.billsRequests = true;
+            life.waits = List.of(MeetingPlaceWait.WHEN_ALONE);
+            life.logLimits = LogLimits.DEFAULT;
+            Instance lone = life.startSettled(1).get(0);
+            life.counters.requireService(lone);
+
+            life.eventually(() ->
+                    assertThat(lone.node.statistics().lastLogVerification()).isPresent());
+        });
     }
 
     private static void countRequests(int shards, int valueBytes) {
