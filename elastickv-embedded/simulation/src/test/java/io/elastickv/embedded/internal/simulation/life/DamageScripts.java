@@ -130,8 +130,12 @@ interface DamageScripts {
 
     private static void verifyAndKill(Life life, Damage damage) {
         DamageScenarios.beforeVerification(life, damage);
-        Episode.LOST_LONE_INSTANCE.run(life);
-        life.settle();
+        life.checks.failureIsAllowed = true;
+        if (!life.allWait(MeetingPlaceWait.WHEN_ALONE)) {
+            life.allowLoss();
+        }
+        life.all().forEach(Instance::end);
+        life.startSettled(1);
     }
 
     private static List<Damage> allDamage() {
