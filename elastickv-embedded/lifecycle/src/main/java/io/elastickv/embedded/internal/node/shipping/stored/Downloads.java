@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.storage.checkpoint.MalformedCheckpointExce
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +34,9 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
 
     private static final int ATTEMPTS_PER_WARNING = 12;
 
+    /** The number of other streams that are tried, because some of them may be damaged too. */
+    private static final int PROBES = 3;
+
     /** Consumes a stream from its start, once for each attempt. */
     interface Reader<T> {
         T read(InputStream data) throws IOException;
@@ -49,18 +51,24 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
         int corrupt = 0;
         int alike = 0;
         long failedAt = 0;
+        long endedAt = 0;
         for (int attempt = 1; ; attempt++) {
             IOException failure;
-            try (Source source = new Source(place, name)) {
+            Source source = new Source(place, name);
+            try (source) {
                 return reader.read(source);
             } catch (DamagedLogException | CheckpointDamagedException | MalformedCheckpointException e) {
+                if (source.hasEnded && source.position != endedAt) {
+                    corrupt = 0; // A stored stream has one length, so a download may have ended early.
+                    endedAt = source.position;
+                }
                 if (++corrupt == PROMPT_ATTEMPTS) {
                     throw new DamagedLogException(name, "is corrupt", e);
                 }
-                continue;
+                failure = new BrokenException(name, source.position, new IOException("its length varies", e));
             } catch (BrokenException e) {
                 failure = e;
-                alike = attempt > 1 && failsAlone(name, e) && e.position == failedAt ? alike + 1 : 0;
+                alike = attempt > 1 && e.position == failedAt && failsAlone(name, e) ? alike + 1 : 0;
                 failedAt = e.position;
             }
             if (alike >= patience) {
@@ -89,13 +97,12 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
         try {
             List<String> streams = failure.getCause() instanceof NoSuchFileException ? List.of() : place.wholeStreams();
             if (streams.contains(name)) {
-                String other = streams.stream()
-                        .filter(one -> !one.equals(name) && StreamName.parse(one) != null)
-                        .max(Comparator.naturalOrder())
-                        .orElse(name);
-                try (InputStream data = place.readStream(other)) {
-                    return data.read() >= 0;
-                }
+                return othersWork(
+                        streams.stream()
+                                .filter(one -> !one.equals(name) && StreamName.parse(one) != null)
+                                .sorted()
+                                .toList(),
+                        failure);
             }
             // A volume that is not mounted has no records either.
             if (place.read(LogHead.NAME).isEmpty() && place.read(LogHead.COPY).isEmpty()) {
@@ -106,6 +113,22 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
             return false;
         }
         throw new DamagedLogException(name, "is missing, in whole or in part", failure);
+    }
+
+    /** Returns whether one of a few streams can be read, and none breaks off at the same byte as the failed one. */
+    private boolean othersWork(List<String> others, BrokenException failure) throws IOException {
+        boolean works = false;
+        int probes = Math.min(PROBES, others.size());
+        for (int i = 1; i <= probes; i++) {
+            try (Source other = new Source(place, others.get(i * others.size() / probes - 1))) {
+                works |= other.skip(failure.position + 1) > 0;
+            } catch (BrokenException e) {
+                if (e.position > 0 && e.position == failure.position) {
+                    return false;
+                }
+            }
+        }
+        return works;
     }
 
     /** A failure of the meeting place, as opposed to one of the reader. */
@@ -126,6 +149,7 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
         private final String name;
         private @Nullable InputStream data;
         private long position;
+        private boolean hasEnded;
 
         Source(MeetingStore place, String name) {
             this.place = place;
@@ -146,6 +170,7 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
                 }
                 int count = data.read(target, from, most);
                 position += Math.max(0, count);
+                hasEnded = count < 0;
                 return count;
             } catch (IOException | RuntimeException e) {
                 throw new BrokenException(name, position, e);

@@ -163,10 +163,11 @@ final class LogHistory implements Writable {
         }
         int before = head.retained.size() + closed.size();
         // While a rollback to release 0.4.0 is possible, the states do not age, as in that release.
-        pruneStates(head.hasHistory ? nowMillis - retention.millis() : Long.MIN_VALUE, retention.states() - 1);
+        pruneStates(nowMillis, head.hasHistory ? retention.millis() : Long.MAX_VALUE, retention.states() - 1);
         joinShortestPeriods();
         while (closed.size() > (retention.millis() > 0 ? 1 : 0)
-                && (closed.get(0).closedMillis() <= nowMillis - retention.millis() || isTooLarge(retention, limits))) {
+                && (ageOf(closed.stream().map(LogPeriod::closedMillis), nowMillis) >= retention.millis()
+                        || isTooLarge(retention, limits))) {
             closed.remove(0);
         }
         if (before == head.retained.size() + closed.size()) {
@@ -178,15 +179,23 @@ final class LogHistory implements Writable {
         return true;
     }
 
-    private void pruneStates(long oldestMillis, int most) {
+    /** Returns the least age of the first of successive events. The times of a clock that was ahead are skipped. */
+    private static long ageOf(Stream<Long> times, long nowMillis) {
+        return nowMillis - times.filter(time -> time <= nowMillis).findFirst().orElse(nowMillis);
+    }
+
+    private void pruneStates(long nowMillis, long maxAgeMillis, int most) {
         List<RestorePoint> states = head.retained;
         if (!head.hasHistory) {
             states.removeIf(point -> !isReadable(point)); // The first format cannot note the damage.
         }
         // A state ages from when it was superseded, so that a write after a long pause can still be undone.
-        while (!states.isEmpty()
-                && (states.size() > most
-                        || (states.size() > 1 ? states.get(1).millis() : head.retainedMillis) < oldestMillis)) {
+        while (!states.isEmpty()) {
+            Stream<Long> later =
+                    Stream.concat(states.stream().skip(1).map(RestorePoint::millis), Stream.of(head.retainedMillis));
+            if (states.size() <= most && ageOf(later, nowMillis) <= maxAgeMillis) {
+                return;
+            }
             states.remove(0);
         }
     }

@@ -35,7 +35,7 @@ public final class ShippedLog {
     @Nullable
     DamagedLogException damage;
 
-    /** Whether the head is damaged or missing, so that its copy or an empty head stands in. */
+    /** Whether the head is damaged, outdated or missing, so that its copy or an empty head stands in. */
     boolean lacksHead;
 
     ShippedLog(MeetingStore place, LogHead head) {
@@ -60,20 +60,26 @@ public final class ShippedLog {
 
     /** Returns the log without its tail. */
     static ShippedLog withHead(MeetingStore place, MeetingStore.@Nullable Entry entry) throws IOException {
+        MeetingStore.Entry copied = place.read(LogHead.COPY).orElse(null);
+        LogHead copy;
+        try {
+            copy = LogHead.parse(LogHead.COPY, copied);
+        } catch (DamagedLogException e) {
+            copy = new LogHead();
+        }
         DamagedLogException problem;
         try {
-            if (entry != null || place.read(LogHead.COPY).isEmpty()) {
-                return new ShippedLog(place, LogHead.parse(LogHead.NAME, entry));
+            LogHead head = LogHead.parse(LogHead.NAME, entry);
+            boolean isBehind =
+                    entry == null ? copied != null : copy.epoch >= head.epoch && copy.revision > head.revision;
+            // A running writer may have replaced both records in the meantime.
+            if (!isBehind || (entry != null && !place.read(LogHead.NAME).equals(Optional.of(entry)))) {
+                return new ShippedLog(place, head);
             }
-            problem = new DamagedLogException(LogHead.NAME, "is missing", null);
+            problem = new DamagedLogException(
+                    LogHead.NAME, entry == null ? "is missing" : "is older than its copy", null);
         } catch (DamagedLogException e) {
             problem = e;
-        }
-        LogHead copy = new LogHead();
-        try {
-            copy = LogHead.parse(LogHead.COPY, place.read(LogHead.COPY).orElse(null));
-        } catch (DamagedLogException e) {
-            problem.addSuppressed(e);
         }
         ShippedLog log = new ShippedLog(place, copy);
         log.damage = problem;

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -83,5 +85,33 @@ final class DownloadsTest {
         assertThatThrownBy(() -> read(failing(name -> true, new NoSuchFileException(NAME))))
                 .isNotInstanceOf(DamagedLogException.class)
                 .hasMessageContaining(NAME);
+    }
+
+    @Test
+    void downloadsThatEndAtDifferentBytesAreNotDamage() throws IOException {
+        assertThat(read(place.through((method, name, call) -> attempts.incrementAndGet() < 50
+                        ? new ByteArrayInputStream(place.streams.get(name), 0, attempts.get() % 5)
+                        : call.call())))
+                .isEqualTo(CONTENT);
+    }
+
+    @Test
+    void aConnectionThatBreaksEveryLongDownloadIsNotDamage() throws IOException {
+        place.streams.put("log-1-00-2", new byte[1]);
+        InputStream broken = InputStream.nullInputStream();
+        broken.close();
+        assertThatThrownBy(() -> read(place.through(
+                        (method, name, call) -> method.equals("readStream") && place.streams.get(name).length > 4
+                                ? new SequenceInputStream(new ByteArrayInputStream(new byte[4]), broken)
+                                : call.call())))
+                .isNotInstanceOf(DamagedLogException.class)
+                .hasMessageContaining(NAME);
+    }
+
+    @Test
+    void aSecondUnreadableStreamDoesNotHideTheDamage() {
+        place.streams.put("log-1-00-2", CONTENT);
+        assertThatThrownBy(() -> read(failing(name -> !name.equals("log-1-00-1"), new IOException("archived"))))
+                .isInstanceOf(DamagedLogException.class);
     }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.shipping.stored;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
@@ -109,5 +110,36 @@ final class LogHistoryTest {
         place.records.put("log-tail-1", old);
         assertThat(ShippedLog.read(place, Environment.SYSTEM).isCompleteFor("c"))
                 .isFalse();
+    }
+
+    @Test
+    void aHeadThatIsOlderThanItsCopyIsDamage() throws IOException {
+        MeetingStore.Entry old = place.records.get(LogHead.NAME);
+        passAMinute(true);
+        writer.settle();
+        passAMinute(true);
+        place.records.put(LogHead.NAME, old);
+
+        assertThatThrownBy(() -> ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, false))
+                .hasMessageContaining("'log' is older than its copy");
+        assertThat(ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, true)
+                        .log()
+                        .head
+                        .millis)
+                .isEqualTo(now);
+    }
+
+    @Test
+    void aClockThatWasFarAheadDoesNotKeepDeletedData() throws IOException {
+        now += 1_000_000 * MINUTE;
+        for (int minute = 0; minute < 20; minute++) {
+            passAMinute(true);
+        }
+        now -= 1_000_000 * MINUTE;
+        List<String> beforeWrite = place.streams();
+        for (int minute = 0; minute < 106; minute++) {
+            passAMinute(minute == 0);
+        }
+        assertThat(place.streams()).doesNotContainAnyElementsOf(beforeWrite);
     }
 }
