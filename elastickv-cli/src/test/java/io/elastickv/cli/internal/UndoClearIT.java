@@ -1,0 +1,63 @@
+package io.elastickv.cli.internal;
+
+import static io.elastickv.embedded.DisposableCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.ImportMode;
+import io.elastickv.embedded.DisposableCluster;
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.MeetingPlaceWait;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows the recipe in {@code docs/operations/backups.md}. */
+@Tag("ci")
+@Timeout(240)
+final class UndoClearIT {
+    @Test
+    void aClearedMapIsCopiedBackAndNewerWritesRemain(@TempDir Path directory, @TempDir Path emptyDirectory) {
+        Path file = directory.resolve("before.backup");
+        try (DisposableCluster cluster = new DisposableCluster(
+                directory,
+                builder -> builder.shards(2).requestTimeout(PATIENCE).waitForMeetingPlace(MeetingPlaceWait.ALWAYS))) {
+            DistributedMap<String, String> orders =
+                    cluster.startReady(1).get(0).map("orders", Codecs.utf8(), Codecs.utf8());
+            orders.put("a", "old");
+            orders.put("b", "old");
+            // The log's times are whole milliseconds.
+            Instant before = Instant.now().plusMillis(1);
+            await().until(() -> Instant.now().isAfter(before.plusMillis(1)));
+            orders.clear();
+            orders.put("b", "new");
+
+            String[] export = {
+                "export-saved", directory.resolve("meeting").toString(), file.toString(), "--at", before.toString()
+            };
+            assertThat(Client.run("elastickv", export, System.out, System.err)).isEqualTo(ExitCode.OK);
+            try (ElastickvNode past = Elastickv.builder()
+                    .name("past")
+                    .port(0)
+                    .dataDirectory(emptyDirectory)
+                    .start()) {
+                past.backups().importFrom(file, ImportMode.INTO_EMPTY, Duration.ofMinutes(10));
+                for (var entry :
+                        past.map("orders", Codecs.utf8(), Codecs.utf8()).entries()) {
+                    orders.putIfAbsent(entry.getKey(), entry.getValue());
+                }
+            }
+
+            assertThat(orders.entries()).containsExactlyInAnyOrder(Map.entry("a", "old"), Map.entry("b", "new"));
+            cluster.stop(cluster.running());
+        }
+    }
+}
