@@ -132,7 +132,7 @@ final class LogRestore {
                         || ShippedLog.read(place).points().isEmpty())) {
             return null;
         }
-        ShippedLogWriter writer = ShippedLogWriter.open(place, context.environment(), owner, !mustBeNewest);
+        ShippedLogWriter writer = ShippedLogWriter.openToRestore(place, context.environment(), owner, !mustBeNewest);
         RestoreChoices choices = new RestoreChoices(writer.log(), !mustBeNewest);
         DamagedLogException first = null;
         for (RestorePoint point = choices.next(); point != null; point = choices.next()) {

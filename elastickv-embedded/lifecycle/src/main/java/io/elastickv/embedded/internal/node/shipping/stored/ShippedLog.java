@@ -87,6 +87,15 @@ public final class ShippedLog {
         return log;
     }
 
+    /** Like {@link #withHead}, but reads the copy only if the head is unreadable. */
+    static ShippedLog trustingHead(MeetingStore place, MeetingStore.@Nullable Entry entry) throws IOException {
+        try {
+            return entry == null ? withHead(place, null) : new ShippedLog(place, LogHead.parse(LogHead.NAME, entry));
+        } catch (DamagedLogException e) {
+            return withHead(place, entry);
+        }
+    }
+
     static String tailName(int number) {
         return "log-tail-" + number;
     }

@@ -61,11 +61,17 @@ public final class ShippedLogWriter {
     public static ShippedLogWriter open(
             MeetingStore place, Environment environment, Authority authority, boolean replacesDamage)
             throws IOException {
+        return open(place, environment, authority, replacesDamage, false);
+    }
+
+    private static ShippedLogWriter open(
+            MeetingStore place, Environment environment, Authority authority, boolean replacesDamage, boolean restores)
+            throws IOException {
         MeetingStore.Entry entry = place.read(LogHead.NAME).orElse(null);
         // A successor replaces the head after this node has lost its authority. Checking after the read therefore
         // suffices, however long this thread is paused.
         authority.check();
-        ShippedLog log = ShippedLog.withHead(place, entry);
+        ShippedLog log = restores ? ShippedLog.withHead(place, entry) : ShippedLog.trustingHead(place, entry);
         if (log.lacksHead && !replacesDamage) {
             throw log.damage().orElseThrow();
         }
@@ -85,6 +91,13 @@ public final class ShippedLogWriter {
         log.head.writer = id;
         writer.appender.writeHead();
         return writer;
+    }
+
+    /** Like {@code open}, but spends one more request to detect an outdated head, which no replica can make up for. */
+    public static ShippedLogWriter openToRestore(
+            MeetingStore place, Environment environment, Authority authority, boolean replacesDamage)
+            throws IOException {
+        return open(place, environment, authority, replacesDamage, true);
     }
 
     /** Switches to the second format of the head, which release 0.4.0 cannot read. */

@@ -120,9 +120,9 @@ final class LogHistoryTest {
         passAMinute(true);
         place.records.put(LogHead.NAME, old);
 
-        assertThatThrownBy(() -> ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, false))
+        assertThatThrownBy(() -> ShippedLogWriter.openToRestore(place, Environment.SYSTEM, () -> {}, false))
                 .hasMessageContaining("'log' is older than its copy");
-        assertThat(ShippedLogWriter.open(place, Environment.SYSTEM, () -> {}, true)
+        assertThat(ShippedLogWriter.openToRestore(place, Environment.SYSTEM, () -> {}, true)
                         .log()
                         .head
                         .millis)
