@@ -45,12 +45,12 @@ public final class ShippedLog {
 
     /** Reads the log up to the end of its tail, without disturbing its writer. Blocks. */
     public static ShippedLog read(MeetingStore place) throws IOException {
-        ShippedLog log = withHead(place, place.read(LogHead.NAME).orElse(null));
+        ShippedLog log = trustingHead(place, place.read(LogHead.NAME).orElse(null));
         log.readTail(new TailReader(place, null));
         return log;
     }
 
-    /** Reads the log, and searches the remaining tail records for batches that follow a lost one. Blocks. */
+    /** Reads the log, and searches the copy and the remaining tail records for signs of lost batches. Blocks. */
     public static ShippedLog read(MeetingStore place, Environment environment) throws IOException {
         ShippedLog log = withHead(place, place.read(LogHead.NAME).orElse(null));
         TailReader records = new TailReader(place, environment);
