@@ -28,6 +28,9 @@ public final class ShippedLog {
     /** The batches that follow the last segment. */
     final List<byte[]> tail = new ArrayList<>();
 
+    /** The records from which the tail was read, until a writer takes them over. */
+    final List<MeetingStore.@Nullable Entry> tailRecords = new ArrayList<>();
+
     /** Whether a new writer has ended the tail with a record that has no batch. */
     boolean sealed;
 
@@ -121,6 +124,7 @@ public final class ShippedLog {
                 }
             });
             tail.add(batch);
+            tailRecords.add(entry);
         }
         return null;
     }

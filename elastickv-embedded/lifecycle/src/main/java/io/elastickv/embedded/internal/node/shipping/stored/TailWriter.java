@@ -30,6 +30,11 @@ final class TailWriter {
 
     /** Ends the tail of the previous writer at the record {@code free}. */
     void seal(MeetingStore.@Nullable Entry free, String newWriter) throws IOException {
+        // These records were read before this writer's first head, so they cannot follow a later head.
+        for (int number = 0; number < log.tailRecords.size(); number++) {
+            known[number] = log.tailRecords.get(number);
+        }
+        log.tailRecords.clear();
         if (!log.sealed && log.tail.size() < ShippedLog.TAIL_RECORDS) {
             unchangedHead.check(); // Otherwise, the record could follow a later head.
             // The ID makes the text unique, although several writers may try to seal this record.
@@ -56,7 +61,10 @@ final class TailWriter {
     }
 
     private MeetingStore.Entry adopt(int number, MeetingStore.@Nullable Entry entry) throws IOException {
-        unchangedHead.check(); // Otherwise, the record could follow a later head.
+        // An existing record could follow a later head. Creating a record beyond the next one affects no reader.
+        if (entry != null || number == log.tail.size()) {
+            unchangedHead.check();
+        }
         if (entry == null) {
             return blank(number, null);
         }
