@@ -165,6 +165,9 @@ public final class LogSource implements ShippingGate.Policy {
     void survey(Survey survey, Consumer<NodeReport> answer) {
         // The promise is read first, so that each replica reports a state in which the promise holds.
         WaitMode promised = policy.promised();
+        if (survey.holdMillis() == 0) {
+            context.peers().others().forEach(policy::remember);
+        }
         shipped(survey.shipped());
         List<ShardHost> hosts = List.copyOf(context.hosts().values());
         Queue<ReplicaReport> reports = new ConcurrentLinkedQueue<>();

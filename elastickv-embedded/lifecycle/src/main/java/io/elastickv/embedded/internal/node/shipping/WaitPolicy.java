@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +27,11 @@ public final class WaitPolicy {
     private static final Logger LOG = LoggerFactory.getLogger(WaitPolicy.class);
     private static final String ATTRIBUTE = "elastickv.waits";
 
+    private static final int MAX_REMEMBERED = 256;
+
+    private record Promise(String node, String directory, String mode) {}
+
+    private final CopyOnWriteArrayList<Promise> remembered = new CopyOnWriteArrayList<>();
     private final NodeContext context;
     private final NodeDirectory directory;
     private final WaitMode chosen;
@@ -105,11 +111,28 @@ public final class WaitPolicy {
         NodeStatus status = context.peers().lastStatus(MemberId.node(member));
         String announced = status != null && ShardMembers.isIn(member, status.nodeId())
                 ? status.attributes().get(ATTRIBUTE)
-                : null;
+                : remembered.stream()
+                        .filter(promise -> promise.node.equals(MemberId.node(member))
+                                && ShardMembers.isIn(member, promise.directory))
+                        .map(Promise::mode)
+                        .reduce((older, newer) -> newer)
+                        .orElse(null);
         return Stream.of(WaitMode.values())
                 .filter(mode -> mode.name().equals(announced))
                 .findFirst()
                 .orElse(WaitMode.NEVER);
+    }
+
+    /** Keeps a node's promise, because the node may return with a new directory while its old replicas are members. */
+    void remember(String node) {
+        NodeStatus status = context.peers().lastStatus(node);
+        String mode = status == null ? null : status.attributes().get(ATTRIBUTE);
+        if (status != null
+                && mode != null
+                && remembered.addIfAbsent(new Promise(node, status.nodeId(), mode))
+                && remembered.size() > MAX_REMEMBERED) {
+            remembered.remove(0);
+        }
     }
 
     /** Returns whether the entries of any local replica wait. */
