@@ -73,7 +73,11 @@ class CacheEvictionIT {
         set(cache, "processed");
         Ballast.fill(cluster);
 
-        await().atMost(PATIENCE).until(() -> stored("mixed").size() <= 8);
+        // Copies may keep 2 % of the stored data, which depends on how far the ballast has overshot the limit.
+        long storedBytes = node.admin().memory(PATIENCE).get(0).storedBytes();
+        long copies = Math.max(3, storedBytes / 50 / 100_000);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(stored("mixed").size()).isLessThanOrEqualTo(5 + copies));
         assertThat(List.of("replaced", "compared", "swapped", "claimed", "processed"))
                 .allMatch(key -> LARGE.equals(cache.get(key)));
     }
