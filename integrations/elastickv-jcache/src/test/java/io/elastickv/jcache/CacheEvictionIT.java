@@ -71,13 +71,15 @@ class CacheEvictionIT {
         assertThat(cache.putIfAbsent("claimed", SMALL)).isTrue();
         cache.put("claimed", LARGE);
         set(cache, "processed");
-        Ballast.fill(cluster);
 
-        // Copies may keep 2 % of the stored data, which depends on how far the ballast has overshot the limit.
-        long storedBytes = node.admin().memory(PATIENCE).get(0).storedBytes();
-        long copies = Math.max(3, storedBytes / 50 / 100_000);
+        // Copies may keep 2 % of the stored data, so they are counted before the ballast overshoots the limit.
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(stored("mixed").size()).isLessThanOrEqualTo(5 + copies));
+                .ignoreExceptionsInstanceOf(OverloadedException.class)
+                .until(() -> {
+                    fillTo(0.98);
+                    return stored("mixed").size() <= 8;
+                });
+        Ballast.fill(cluster);
         assertThat(List.of("replaced", "compared", "swapped", "claimed", "processed"))
                 .allMatch(key -> LARGE.equals(cache.get(key)));
     }
