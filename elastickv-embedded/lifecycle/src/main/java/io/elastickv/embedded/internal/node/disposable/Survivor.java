@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.node.disposable.SurvivorReport.Request;
 import io.elastickv.embedded.internal.node.replica.Rebuild;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
@@ -175,13 +176,17 @@ final class Survivor {
                 .get()
                 .map(memory -> Math.max(0, memory.limitBytes().orElse(Long.MAX_VALUE) - memory.usedBytes()))
                 .orElse(0L);
+        CatalogState catalog = access.placement().catalog().state();
+        Set<Integer> ended = new TreeSet<>(catalog.orphans(groups));
+        // A merge deletes the replicas of its emptied shard before it ends, and may need this recovery in order to end.
+        ended.addAll(catalog.tombstones().keySet());
         SurvivorReport report = new SurvivorReport(
                 context.id(),
                 fitness.get(),
                 room,
                 new ConcurrentHashMap<>(),
                 committed,
-                access.placement().catalog().state().orphans(groups),
+                ended,
                 refused,
                 ConcurrentHashMap.newKeySet());
         AtomicInteger open = new AtomicInteger(hosts.size() + 1);
