@@ -14,12 +14,14 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +73,32 @@ interface RebuildScripts {
             });
             life.stopAndWait(life.all());
             life.startSettled(1);
+        });
+    }
+
+    @Test
+    default void aShardThatAnUnfinishedMergeHasDeletedIsNoLoss() {
+        script(life -> {
+            life.waits = List.of(MeetingPlaceWait.ALWAYS);
+            life.network.fixDelay(SECOND / 500);
+            Instance survivor = life.startSettled(3).get(0);
+            survivor.write(BEFORE);
+            survivor.tell(node -> node.admin().setAutomation(Automation.REPAIRS, PATIENCE));
+            life.startSettled(2);
+            var unused =
+                    CompletableFuture.runAsync(() -> survivor.node.admin().mergeShards(0, PATIENCE), survivor::soon);
+            // The merge also asks the two new instances, which have no replica to delete.
+            life.awaitClosely(() -> life.all().stream().noneMatch(one -> holds(one, 1)));
+            life.messages.failingMethods = Set.of(RpcMethods.REMOVE_REPLICA);
+            life.pass(2 * SECOND);
+            assertThat(NodeInspection.catalog((EmbeddedNode) survivor.node).busyGroups())
+                    .contains(1);
+
+            life.checks.failureIsAllowed = true;
+            life.all().subList(1, 5).forEach(Instance::end);
+            life.messages.failingMethods = Set.of();
+            life.settle();
+            assertThat(survivor.read()).isEqualTo(BEFORE);
         });
     }
 
