@@ -28,6 +28,8 @@ import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Plan;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +73,7 @@ final class DriverHost implements AutoCloseable {
     private final Environment environment;
     private final boolean drives;
     private final Map<Integer, ShardHost> hosts;
+    private final Router router;
     private final PlacementDriver driver;
     private final CatalogMirror mirror;
     private final CatalogUpgrade upgrade;
@@ -109,6 +112,7 @@ final class DriverHost implements AutoCloseable {
         this.drives = config.placement().driving().on();
         this.clock = clock;
         this.hosts = context.hosts();
+        this.router = context.router();
         this.driver = driver;
         this.observations = observations;
         this.scaling = scaling;
@@ -202,6 +206,12 @@ final class DriverHost implements AutoCloseable {
             }
         }
         return leads;
+    }
+
+    /** The route names a new leader even if the local replica hears nothing from that leader. */
+    private boolean isKnownAsLeader() {
+        ShardRoute route = router.route(Catalog.GROUP);
+        return route != null && self.equals(route.leader());
     }
 
     private void runPass(boolean plans) {
@@ -302,7 +312,7 @@ final class DriverHost implements AutoCloseable {
 
     private Answer decide(AdminProtocol.Request request) throws RefusedException, CatalogException {
         PlacementRequest decoded = decode(request);
-        long operation = driver.request(decoded, clock.getAsLong());
+        long operation = driver.request(decoded, clock.getAsLong(), this::isKnownAsLeader);
         if (decoded instanceof PlacementRequest.HoldUpgrade hold && !hold.held()) {
             upgrade.delay.need(ClusterVersion.CURRENT);
             driver.raiseVersion(clock.getAsLong(), upgrade.delay::permitted);

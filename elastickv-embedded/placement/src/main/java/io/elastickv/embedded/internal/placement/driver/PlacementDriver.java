@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntBinaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -201,7 +202,20 @@ public final class PlacementDriver {
      *     the change may have been applied
      */
     public long request(PlacementRequest request, long now) throws RefusedException, CatalogException {
+        return request(request, now, () -> true);
+    }
+
+    /**
+     * Like {@link #request(PlacementRequest, long)}, but starts a drain only if this node still leads after reading the
+     * catalog. A stopping leader that is cut off asks to drain the members that it misses, and its read can end after
+     * they have continued without that leader.
+     */
+    public long request(PlacementRequest request, long now, BooleanSupplier leads)
+            throws RefusedException, CatalogException {
         load(now);
+        if (request instanceof PlacementRequest.Drain && !leads.getAsBoolean()) {
+            throw new CatalogException(CatalogException.Kind.CONFLICT, "the catalog's leader has changed");
+        }
         DriverContext context = newContext(now);
         CatalogEdit edit = state.edit();
         RequestHandler requests = new RequestHandler(context, edit, stopIsFinal);
