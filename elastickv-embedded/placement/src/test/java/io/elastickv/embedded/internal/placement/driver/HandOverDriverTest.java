@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogException;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStateTest;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 import io.elastickv.embedded.internal.placement.plan.HandOverRule;
@@ -60,6 +61,17 @@ class HandOverDriverTest {
                 .singleElement()
                 .satisfies(begun -> assertThat(begun.operation().groups()).containsExactly(Catalog.GROUP));
         assertAllGroupsAreOn("n2", "n3", successor);
+    }
+
+    @Test
+    void aDriverThatNoLongerLeadsDrainsNobody() {
+        long revision = rig.driver.state().revision();
+
+        assertThatThrownBy(
+                        () -> rig.driver.request(new PlacementRequest.Drain("n2"), rig.clock(rig.driver), () -> false))
+                .isInstanceOf(CatalogException.class);
+
+        assertThat(rig.driver.state().revision()).isEqualTo(revision);
     }
 
     @Test
