@@ -69,7 +69,7 @@ class DocumentedProgramsIT {
     @Timeout(300)
     @CsvSource({
         "maps,1",
-        "collections,3",
+        "collections,1",
         "queues,4",
         "ranges,3",
         "watch,1",
