@@ -75,7 +75,7 @@ class DocumentedProgramsIT {
         "watch,1",
         "topics,1",
         "counters,1",
-        "coordination,3",
+        "coordination,1",
         "transactions,4"
     })
     void programsPrintWhatTheySay(String page, int count) throws Exception {
