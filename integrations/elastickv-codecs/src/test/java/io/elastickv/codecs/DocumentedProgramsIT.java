@@ -70,7 +70,7 @@ class DocumentedProgramsIT {
     @CsvSource({
         "maps,1",
         "collections,1",
-        "queues,4",
+        "queues,1",
         "ranges,3",
         "watch,1",
         "topics,1",
