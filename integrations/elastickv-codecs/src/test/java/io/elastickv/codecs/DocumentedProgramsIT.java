@@ -71,7 +71,7 @@ class DocumentedProgramsIT {
         "maps,1",
         "collections,1",
         "queues,1",
-        "ranges,3",
+        "ranges,1",
         "watch,1",
         "topics,1",
         "counters,1",
