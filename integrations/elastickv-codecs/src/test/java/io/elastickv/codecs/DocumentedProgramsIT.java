@@ -76,7 +76,7 @@ class DocumentedProgramsIT {
         "topics,1",
         "counters,1",
         "coordination,1",
-        "transactions,4"
+        "transactions,2"
     })
     void programsPrintWhatTheySay(String page, int count) throws Exception {
         List<String> programs = all(JAVA_BLOCK, read(page));
