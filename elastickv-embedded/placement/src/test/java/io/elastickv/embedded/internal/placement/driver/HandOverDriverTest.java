@@ -141,6 +141,25 @@ class HandOverDriverTest {
     }
 
     @Test
+    void noRemovalIsPlannedForARecentReplicaWhoseNodeHasLeft() {
+        String crashed = start();
+        await(2_000, () -> rig.state().running().isEmpty());
+        rig.world.kill(crashed);
+        // A recovery removes a failed member without an operation of the driver.
+        rig.world.groups.values().forEach(group -> group.replicas.remove(crashed));
+        await(GRACE_MILLIS + 2_000, () -> !rig.state().nodes().containsKey(crashed));
+        rig.world.forget(crashed);
+        rig.begun.clear();
+
+        stop("n1");
+
+        assertThat(rig.begun)
+                .noneMatch(begun ->
+                        begun.operation() instanceof Operation.OfReplicas change && crashed.equals(change.removes()));
+        assertAllGroupsAreOn("n2", "n3");
+    }
+
+    @Test
     void aNewNodeCanTakeTheAddressOfACrashedNodeOnceThatNodeIsRemoved() {
         PlacementRequest join = join("new", "10.0.0.1");
         rig.world.kill("n1");
