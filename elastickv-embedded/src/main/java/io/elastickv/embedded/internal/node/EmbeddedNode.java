@@ -61,7 +61,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedNode.class);
     private static final long EXPIRY_MILLIS = 100;
-    private static final long STATUS_MILLIS = 1000;
+
     private static final Duration ASK_OTHERS_INTERVAL = Duration.ofMillis(50);
     private static final long REPAIR_MILLIS = 200;
 
@@ -249,7 +249,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         }
         enterCluster();
         abandonment.begin();
-        threads.everyEvenIfBlocked(STATUS_MILLIS, false, this::broadcastStatus);
+        threads.everyEvenIfBlocked(Peers.STATUS_MILLIS, false, () -> ifParticipating(gossip::tick));
         services.begin(lifecycle::isOpen);
         placement.begin(threads, loops);
         threads.everyUnlessIdle(
@@ -422,8 +422,12 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     }
 
     private void broadcastStatus() {
+        ifParticipating(() -> gossip.broadcast());
+    }
+
+    private void ifParticipating(Runnable action) {
         if (lifecycle.isOpen() && !router.isHeld()) {
-            gossip.broadcast();
+            action.run();
         }
     }
 

@@ -185,6 +185,9 @@ public final class RpcMethods {
     /** Asks a replica to grant, extend or take back a key lease. */
     public static final int KEY_LEASE = 52;
 
+    /** Sends a status like {@link #NODE_STATUS}, but the sender does not need the receiver's status soon. */
+    public static final int ROUTINE_STATUS = 70;
+
     /** Tells the holder of a key lease to drop some keys or the lease. */
     public static final int KEY_INVALIDATION = 53;
 

@@ -143,6 +143,9 @@ public enum ClusterFeature {
 
     /** Slow nodes give up their leaderships, which an older planner would give back. */
     SLOW_NODES(6),
+
+    /** Idle nodes ping only their neighbors, and send an unchanged status in turns. */
+    RESTING_LINKS(6),
     /** Configurations that wait for the meeting place, and the rebuilding of single groups. */
     GROUP_RECOVERY(6);
 

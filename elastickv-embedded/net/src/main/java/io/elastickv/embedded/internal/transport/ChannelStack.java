@@ -62,6 +62,7 @@ final class ChannelStack {
             List<PhysicalAddress> seeds,
             Predicate<PhysicalAddress> refuses,
             BooleanSupplier viewIsComplete,
+            FD_ALL3 heartbeats,
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
@@ -93,8 +94,7 @@ final class ChannelStack {
                 .setMinInterval(timeouts.mergeMinMillis())
                 .setMaxInterval(timeouts.mergeMaxMillis())
                 .setCheckInterval(timeouts.mergeMaxMillis() + timeouts.mergeMaxMillis() / 2);
-        FD_ALL3 heartbeats =
-                new FD_ALL3().setTimeout(timeouts.heartbeatTimeoutMillis()).setInterval(timeouts.heartbeatMillis());
+
         VERIFY_SUSPECT2 verify = new VERIFY_SUSPECT2().setTimeout(timeouts.verifySuspectMillis());
         NAKACK2 nakack = new NAKACK2();
         // While JGroups merges two membership views, messages can arrive from a member that is not in this node's view

@@ -58,6 +58,7 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
     private final NodeTcp tcp;
     private final LinkTable links = new LinkTable(this);
     private final Wires wires;
+    private final WatchRing ring;
     private final LinkMonitor monitor;
     private final NodeRpc rpc = new NodeRpc(this);
     private final SendScopes sends = new SendScopes();
@@ -90,7 +91,8 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         this.threads = new TransportThreads(config.nodeName());
         ChannelConfig.Timeouts timeouts = config.timeouts();
         this.wires = new Wires(this, links);
-        this.monitor = new LinkMonitor(this, links, listener, wires, timeouts);
+        this.ring = new WatchRing(config);
+        this.monitor = new LinkMonitor(this, links, listener, wires, ring, timeouts);
         this.views = new ViewTracker(this, links, listener);
         this.receiver = new FrameReceiver(config, listener, this, links, wires, monitor, rpc, sends);
         this.handshakes = new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis());
@@ -120,7 +122,14 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
             JChannel created = null;
             try {
 
-                created = ChannelStack.create(config, tcp, seeds, links::refuses, views::isComplete, threads);
+                created = ChannelStack.create(
+                        config,
+                        tcp,
+                        seeds,
+                        links::refuses,
+                        views::isComplete,
+                        new LazyHeartbeats(config, ring, links),
+                        threads);
                 created.setReceiver(views);
                 channel = created;
                 // This starts listening, so frames may arrive before connect() returns.
@@ -186,6 +195,7 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
             throw new IllegalArgumentException("a message of group " + groupId + " has " + message.size()
                     + " bytes; the channel takes at most " + config.maxMessageBytes());
         }
+        link.contact.ask();
         if (link.outbox.addGroup(groupId, message, bulk)) {
             sends.later(link);
             return true;

@@ -204,6 +204,7 @@ public final class FrameReceiver {
         }
         boolean news = !link.reachable && !link.duplicateName;
         link.heardNanos = context.nanos();
+        link.contact.hear();
         link.heard();
         if (news) {
             monitor.wake();
@@ -289,6 +290,9 @@ public final class FrameReceiver {
 
         @Override
         public void ping(long stamp) {
+            if (stamp == Frames.ALARM_STAMP) {
+                monitor.onAlarm();
+            }
             link.outbox.addStamp(Frames.PONG, stamp);
             sends.send(link);
         }

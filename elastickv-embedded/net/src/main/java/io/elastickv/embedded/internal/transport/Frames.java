@@ -48,6 +48,9 @@ final class Frames {
     public static final byte CHUNK = 6;
     static final byte GOODBYE = 7;
 
+    /** The stamp of a PING that is an {@linkplain WatchRing alarm}. Older releases answer it like any PING. */
+    static final long ALARM_STAMP = -2;
+
     static final int GROUP_HEADER_BYTES = 1 + 4 + 4;
     static final int REQUEST_HEADER_BYTES = 1 + 8 + 4 + 4;
     static final int RESPONSE_HEADER_BYTES = 1 + 8 + 8 + 1 + 4;

@@ -75,6 +75,7 @@ public final class Link {
     public final Outbox outbox;
     public final PendingCalls pending = new PendingCalls();
     public final Assembly assembly;
+    final WatchRing.Contact contact = new WatchRing.Contact();
 
     private final LinkContext context;
     private final Thread sender;

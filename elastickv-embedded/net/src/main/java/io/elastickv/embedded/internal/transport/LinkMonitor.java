@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * The failure detector of a node, which also times out RPCs. It runs on one thread.
  *
  * <p>A peer is reachable if data has arrived from the peer within the timeout. A peer is pinged only after one ping
- * interval without traffic, so busy connections need no pings. A peer becomes unreachable without waiting for the
- * timeout in two cases:
+ * interval without traffic, so busy connections need no pings. In a large cluster, the {@link WatchRing} exempts most
+ * idle peers from both rules. A peer becomes unreachable without waiting for the timeout in two cases:
  *
  * <ul>
  *   <li>The peer's machine refuses connections.
@@ -49,6 +50,7 @@ public final class LinkMonitor {
     private final LinkTable links;
     private final ChannelListener listener;
     private final Wires wires;
+    private final WatchRing ring;
     private final long pingNanos;
     private final long unreachableNanos;
     private final Thread thread;
@@ -57,6 +59,7 @@ public final class LinkMonitor {
 
     private volatile long nextWakeNanos;
     private volatile boolean woken;
+    private volatile boolean alarmed;
     private volatile boolean stopped;
     private long lastTickNanos;
     private long lastPingNanos;
@@ -73,7 +76,14 @@ public final class LinkMonitor {
         }
     }
 
-    LinkMonitor(LinkContext context, LinkTable links, ChannelListener listener, Wires wires, Timeouts timeouts) {
+    LinkMonitor(
+            LinkContext context,
+            LinkTable links,
+            ChannelListener listener,
+            Wires wires,
+            WatchRing ring,
+            Timeouts timeouts) {
+        this.ring = ring;
         this.wires = wires;
         this.context = context;
         this.links = links;
@@ -111,6 +121,14 @@ public final class LinkMonitor {
         wake();
         if (stopped && !thread.isAlive()) {
             runTasks();
+        }
+    }
+
+    /** Handles another node's report that a peer has missed a ping. */
+    void onAlarm() {
+        if (ring.onAlarm(context.nanos())) {
+            alarmed = true;
+            wake();
         }
     }
 
@@ -183,7 +201,10 @@ public final class LinkMonitor {
         // nextWakeNanos, which would not be the case if the field still held a past time.
         nextWakeNanos = now + pingNanos;
         boolean ping = now - lastPingNanos >= pingNanos;
-        if (ping) {
+        boolean raisesAlarm = ping && ring.raisesAlarm(this::contactOf, now);
+        if (ping || alarmed) {
+            alarmed = false;
+            ping = true;
             lastPingNanos = now;
         }
         long wake = lastPingNanos + pingNanos;
@@ -193,14 +214,16 @@ public final class LinkMonitor {
                 // This process was paused, for example by garbage collection. Move the time of the peer's last frame
                 // forward by the length of the pause, so that the pause does not count as silence of the peer.
                 link.heardNanos = heard + late;
+                link.contact.skip(late);
             }
-            if (link.reachable && !link.self && heard >= 0 && link.heardNanos + unreachableNanos >= now) {
-                wake = Math.min(wake, link.heardNanos + unreachableNanos + 1);
+            long deadline = link.contact.silentSince(link.heardNanos, now) + unreachableNanos;
+            if (link.reachable && !link.self && heard >= 0 && deadline >= now) {
+                wake = Math.min(wake, deadline + 1);
             }
             link.expireCalls(now);
             wake = Math.min(wake, link.pending.earliestDeadlineNanos());
             if (ping && !link.self) {
-                keepAlive(link, now);
+                keepAlive(link, raisesAlarm && link.reachable, now);
                 wires.keep(link, now);
             }
         }
@@ -208,12 +231,20 @@ public final class LinkMonitor {
         nextWakeNanos = Math.max(wake, now + MIN_SLEEP_NANOS);
     }
 
-    private void keepAlive(Link link, long now) {
-        long silence = now - Math.max(link.heardNanos, link.createdNanos);
+    private WatchRing.@Nullable Contact contactOf(String peer) {
+        Link link = links.named(peer);
+        return link == null ? null : link.contact;
+    }
+
+    private void keepAlive(Link link, boolean sendsAlarm, long now) {
+        long heard = link.heardNanos;
+        boolean due = ring.needsPing(link.reachable ? link.name : null, link.contact, heard, link.lastSendNanos, now);
+        long silence = now - Math.max(link.contact.silentSince(heard, now), link.createdNanos);
         boolean wanted = link.seed || link.learned || link.discovered || (link.inView && !link.storageless);
-        if (wanted) {
-            if (now - link.heardNanos >= pingNanos || now - link.lastSendNanos >= pingNanos || link.heardNanos < 0) {
-                link.outbox.addStamp(Frames.PING, now);
+        // A client pings the members itself, except in a large cluster.
+        if (wanted || sendsAlarm || (link.reachable && ring.isLarge())) {
+            if (due || sendsAlarm || heard < 0) {
+                link.outbox.addStamp(Frames.PING, sendsAlarm ? Frames.ALARM_STAMP : now);
                 link.signal();
             }
         } else if (silence > FORGET_AFTER_NANOS && !link.inView) {
@@ -240,7 +271,7 @@ public final class LinkMonitor {
             }
             long incarnation = link.incarnation;
             long heard = link.heardNanos;
-            boolean reachable = heard >= 0 && now - heard <= unreachableNanos;
+            boolean reachable = heard >= 0 && now - link.contact.silentSince(heard, now) <= unreachableNanos;
             link.reachable = reachable;
             Peer peer = peers.computeIfAbsent(name, n -> new Peer(link));
             if (peer.reachable && (!reachable || peer.link != link || peer.incarnation != incarnation)) {
@@ -248,6 +279,7 @@ public final class LinkMonitor {
                 if (peer.link != link) {
                     peer.link.reachable = false;
                 }
+                ring.remove(name, now);
                 notifyListener(name, false, reachable ? "restarted or moved" : "silent");
                 if (!reachable) {
                     link.abandonPending();
@@ -261,6 +293,7 @@ public final class LinkMonitor {
             }
             if (!peer.reachable && reachable) {
                 peer.reachable = true;
+                ring.add(name, !link.storageless, now);
                 notifyListener(name, true, "heard");
             }
             peer.link = link;
@@ -271,6 +304,7 @@ public final class LinkMonitor {
             if (links.named(entry.getKey()) == null) {
                 it.remove();
                 if (entry.getValue().reachable) {
+                    ring.remove(entry.getKey(), now);
                     notifyListener(entry.getKey(), false, "gone");
                 }
             }

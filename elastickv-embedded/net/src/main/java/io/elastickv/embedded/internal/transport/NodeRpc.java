@@ -74,6 +74,7 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
         long deadline = now + Math.min(Math.max(timeoutNanos, 0), Long.MAX_VALUE / 2);
         PendingCalls.Call call = new PendingCalls.Call(callback, deadline);
         link.pending.add(call);
+        link.contact.ask();
         boolean added;
         try {
             added = link.outbox.addRequest(call, method, payload);

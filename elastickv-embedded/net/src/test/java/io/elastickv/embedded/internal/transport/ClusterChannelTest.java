@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jgroups.Address;
 import org.jgroups.JChannel;
+import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.TCPPING;
 import org.jgroups.protocols.UNICAST3;
 import org.jgroups.stack.IpAddress;
@@ -40,6 +42,7 @@ class ClusterChannelTest {
     private static final int ECHO = 1;
     private final List<TestNode> nodes = new ArrayList<>();
     private final PartitionableNetwork network = new PartitionableNetwork();
+    private final ClusterVersion version = new ClusterVersion();
 
     @AfterEach
     void closeAll() {
@@ -79,8 +82,9 @@ class ClusterChannelTest {
         List<PeerAddress> addresses = TestNode.addresses(count);
         List<Thread> starters = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            ChannelConfig.Builder config =
-                    TestNode.config("n" + (i + 1), addresses.get(i), addresses).timeouts(timeouts);
+            ChannelConfig.Builder config = TestNode.config("n" + (i + 1), addresses.get(i), addresses)
+                    .timeouts(timeouts)
+                    .version(version);
             TestNode node = new TestNode(config.linkFilter(network).build());
             node.channel.rpc().register(ECHO, (from, payload, responder) -> {
                 byte[] bytes = new byte[payload.remaining()];
@@ -130,6 +134,33 @@ class ClusterChannelTest {
 
     private static long seconds(int seconds) {
         return TimeUnit.SECONDS.toNanos(seconds);
+    }
+
+    @Test
+    void linksRestInALargeClusterUntilANeighborRaisesAnAlarm() throws Exception {
+        version.raise(ClusterVersion.CURRENT);
+        startCluster(6, TestNode.unreachableAfter(Duration.ofSeconds(2)));
+        TestNode first = nodes.get(0);
+        Link opposite = first.channel.links().named("n4");
+        FD_ALL3 heartbeats = first.channel.jgroups().getProtocolStack().findProtocol(FD_ALL3.class);
+        await("a silence that outlasts the timeout")
+                .atMost(Duration.ofSeconds(40))
+                .until(() -> first.channel.nanos() - opposite.heardNanos > seconds(3)
+                        && opposite.reachable
+                        && first.view().size() == 6
+                        && !heartbeats.isHeartbeatSenderRunning());
+
+        // Without an alarm, the link would rest for five timeouts.
+        long heard = opposite.heardNanos;
+        network.drop("n5", "n6");
+        await().atMost(Duration.ofSeconds(5)).until(() -> opposite.heardNanos > heard);
+        network.heal();
+
+        network.partition("n4");
+        await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+            assertThat(first.reachability).contains("-n4");
+            assertThat(first.view()).containsExactlyInAnyOrder("n1", "n2", "n3", "n5", "n6");
+        });
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -9,14 +10,18 @@ import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.NodeChannel;
+import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -56,6 +61,9 @@ public final class Gossip {
     private final CatalogMirror catalog;
     private final LeaderListener listener;
     private final Membership membership;
+    private final ClusterVersion version;
+    private final StatusTurns turns = new StatusTurns();
+    private volatile @Nullable NodeStatus lastSent;
     private final Map<String, String> attributes = new ConcurrentHashMap<>();
 
     /**
@@ -82,19 +90,26 @@ public final class Gossip {
         this.router = context.router();
         this.catalog = catalog;
         this.listener = listener;
+        this.version = context.version();
+        channel.rpc().register(RpcMethods.ROUTINE_STATUS, this::receive);
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
-            NodeStatus status = NodeStatus.decode(payload);
-            if (from.isEmpty()) {
-                // Always reply with this node's status if the sender has a duplicate node name, which an empty "from"
-                // indicates. Suppose that process A is known as "n1", and process B starts with the same name. This
-                // node sends its periodic status messages for "n1" only to A. This reply is therefore B's only way to
-                // receive the status.
-                responder.reply(own().encode());
-                return;
-            }
-            responder.reply(answer(status));
-            onStatus(from, status);
+            turns.owe(from);
+            receive(from, payload, responder);
         });
+    }
+
+    private void receive(String from, ByteBuffer payload, Responder responder) {
+        NodeStatus status = NodeStatus.decode(payload);
+        if (from.isEmpty()) {
+            // Always reply with this node's status if the sender has a duplicate node name, which an empty "from"
+            // indicates. Suppose that process A is known as "n1", and process B starts with the same name. This
+            // node sends its periodic status messages for "n1" only to A. This reply is therefore B's only way to
+            // receive the status.
+            responder.reply(own().encode());
+            return;
+        }
+        responder.reply(answer(status));
+        onStatus(from, status);
     }
 
     /** Returns the live map of the attributes that this node sends with its status. */
@@ -137,8 +152,45 @@ public final class Gossip {
 
     /** Sends this node's status to all reachable nodes. */
     public void broadcast() {
-        byte[] bytes = own().encode();
-        for (String peer : peers.others()) {
+        turns.unsettle();
+        send(own(), peers.others(), RpcMethods.NODE_STATUS);
+    }
+
+    /** Sends the periodic status. Must be called every {@link Peers#STATUS_MILLIS}. */
+    public void tick() {
+        NodeStatus status = own();
+        NodeStatus before = lastSent;
+        if (before == null
+                || status.hasNewsSince(before)
+                || lacksInformation(status)
+                || !version.isActive(ClusterFeature.RESTING_LINKS)) {
+            turns.unsettle();
+        }
+        List<String> others = peers.others();
+        // A node that is still entering the cluster sends no status, and so cannot ask for one.
+        others.stream().filter(peer -> peers.liveStatus(peer) == null).forEach(turns::owe);
+        List<String> chosen = turns.next(others);
+        send(
+                status,
+                chosen == null ? others : chosen,
+                chosen == null ? RpcMethods.NODE_STATUS : RpcMethods.ROUTINE_STATUS);
+    }
+
+    private boolean lacksInformation(NodeStatus status) {
+        RouteTable table = router.table();
+        ShardRoute catalogRoute = router.route(Catalog.GROUP);
+        return table == null
+                || catalogRoute == null
+                || catalogRoute.leader() == null
+                || table.shards().stream().anyMatch(route -> route.leader() == null)
+                || !status.shards().values().stream().allMatch(NodeStatus.Shard::leads)
+                || peers.isOutdated(status.catalogRevision());
+    }
+
+    private void send(NodeStatus status, List<String> receivers, int method) {
+        lastSent = status;
+        byte[] bytes = status.encode();
+        for (String peer : receivers) {
             long sentNanos = config.environment().nanoTime();
             Runnable measure =
                     () -> peers.recordRoundTrip(peer, config.environment().nanoTime() - sentNanos);
@@ -148,9 +200,11 @@ public final class Gossip {
                     onStatus(peer, NodeStatus.decode(answer));
                 }
             };
-            // After a failure, the status is sent again soon.
-            RpcCallback callback = RpcCallback.of(onAnswer, failure -> measure.run());
-            channel.rpc().call(peer, RpcMethods.NODE_STATUS, bytes, TIMEOUT_NANOS, callback);
+            RpcCallback callback = RpcCallback.of(onAnswer, failure -> {
+                measure.run();
+                turns.owe(peer);
+            });
+            channel.rpc().call(peer, method, bytes, TIMEOUT_NANOS, callback);
         }
     }
 

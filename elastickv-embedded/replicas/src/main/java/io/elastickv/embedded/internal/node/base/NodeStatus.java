@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -74,6 +75,30 @@ public record NodeStatus(
 
     public Location location() {
         return new Location(zone, machine);
+    }
+
+    /** Returns whether this status differs from an earlier one in more than the clock and the measurements. */
+    public boolean hasNewsSince(NodeStatus before) {
+        return !Arrays.equals(essence(), before.essence());
+    }
+
+    private byte[] essence() {
+        Pace verdict = pace == null ? null : new Pace(0, 0, 0, 0, 0, pace.slow());
+        return new NodeStatus(
+                        address,
+                        nodeId,
+                        storageless,
+                        zone,
+                        catalogRevision,
+                        attributes,
+                        replacements,
+                        shards,
+                        version,
+                        0,
+                        full,
+                        machine,
+                        verdict)
+                .encode();
     }
 
     public byte[] encode() {

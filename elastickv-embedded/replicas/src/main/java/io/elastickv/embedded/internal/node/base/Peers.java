@@ -28,6 +28,14 @@ public final class Peers {
     /** The attribute in which a node with a meeting place announces whether that place answers. */
     public static final String MEETS = "elastickv.meets";
 
+    /** The period of the status messages. */
+    public static final long STATUS_MILLIS = 1_000;
+
+    /** Each peer receives a status within this many periods. */
+    private static final int LONGEST_ROUND = 4;
+
+    private static final int FEWEST_STATUSES = 4;
+
     private final String self;
     private final Set<String> reachable = ConcurrentHashMap.newKeySet();
     /** The nodes in {@link #reachable} that are shutting down. */
@@ -82,6 +90,7 @@ public final class Peers {
         if (isReachable) {
             return reachable.add(node);
         }
+        heardMillis.computeIfPresent(node, (same, heard) -> Math.min(heard, wallMillis.getAsLong()));
         boolean was = reachable.remove(node);
         liveDirectories.remove(node);
         roundTripNanos.remove(node);
@@ -96,9 +105,16 @@ public final class Peers {
         }
     }
 
+    /** Returns to how many of its peers a node sends an unchanged status in each period. */
+    public static int statusesPerPeriod(int peers) {
+        return Math.max(FEWEST_STATUSES, (peers + LONGEST_ROUND - 1) / LONGEST_ROUND);
+    }
+
     public void recordStatus(String node, NodeStatus status) {
         statuses.put(node, status);
-        heardMillis.put(node, wallMillis.getAsLong());
+        // The periods in which the sender serves its other peers do not count as silence.
+        int count = reachable.size();
+        heardMillis.put(node, wallMillis.getAsLong() + (count - 1) / statusesPerPeriod(count) * STATUS_MILLIS);
         liveDirectories.put(node, status.nodeId());
     }
 
@@ -128,7 +144,9 @@ public final class Peers {
      * has arrived. Only nodes that take part in the cluster send a status.
      */
     public long silentMillis(String node) {
-        return node.equals(self) ? 0 : wallMillis.getAsLong() - heardMillis.getOrDefault(node, sinceMillis(self));
+        return node.equals(self)
+                ? 0
+                : Math.max(0, wallMillis.getAsLong() - heardMillis.getOrDefault(node, sinceMillis(self)));
     }
 
     /**

@@ -37,6 +37,7 @@ class LifeSimulationTest
                 EvictionScripts,
                 FormationScripts,
                 HandOverScripts,
+                IdleScripts,
                 KeyLeaseScripts,
                 LaggingSurvivorScripts,
                 LargeDataScripts,

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
+import io.elastickv.embedded.internal.transport.WatchRing;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,6 +41,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     /** What this channel knows about an address. */
     private static final class Link {
         final PeerAddress address;
+        final WatchRing.Contact contact = new WatchRing.Contact();
         final Set<Call> pending = new LinkedHashSet<>();
 
         @Nullable
@@ -64,6 +66,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     private final ChannelConfig config;
     private final ChannelListener listener;
     private final long pingNanos;
+    private final WatchRing ring;
     private final OncePerInterval foreignReports = new OncePerInterval(Duration.ofSeconds(10));
     private final Map<Integer, RpcHandler> handlers = new HashMap<>();
     private final Map<PeerAddress, Link> links = new LinkedHashMap<>();
@@ -72,6 +75,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     private Discovered discovered = new Discovered(List.of(), null);
     private byte[] cluster = NO_CLUSTER;
     private long calls;
+    private long checks;
     private long checkedNanos;
     private boolean closed;
 
@@ -81,6 +85,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         this.time = network.threads.time;
         this.config = config;
         this.listener = listener;
+        this.ring = new WatchRing(config);
         this.pingNanos = config.timeouts().pingIntervalMillis() * MILLI;
         byName.put(config.nodeName(), linkTo(localAddress()));
     }
@@ -94,7 +99,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         network.listening.put(localAddress(), this);
         config.seeds().forEach(seed -> linkTo(seed).pinged = true);
         checkedNanos = time.now();
-        process.soon(this::checkLinks);
+        process.soon(() -> checkLinks(true));
         if (config.discovery() != null) {
             discovered = new Discovered(List.of(), "the discovery has not answered");
             process.soon(this::discover);
@@ -119,24 +124,43 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
 
     // ---- frames and the failure detector
 
-    private void checkLinks() {
+    private void checkLinks(boolean periodic) {
         if (closed) {
             return;
         }
         long now = time.now();
         long pausedNanos = Math.max(0, now - checkedNanos - 2 * pingNanos);
         checkedNanos = now;
+        boolean raisesAlarm = periodic && ring.raisesAlarm(name -> byName.get(name).contact, now);
         for (Link link : List.copyOf(links.values())) {
             link.heardNanos = Math.min(now, link.heardNanos + pausedNanos);
-            if (link.reachable && now - link.heardNanos > config.timeouts().unreachableAfterMillis() * MILLI) {
+            link.contact.skip(pausedNanos);
+            if (link.reachable
+                    && now - link.contact.silentSince(link.heardNanos, now)
+                            >= config.timeouts().unreachableAfterMillis() * MILLI) {
                 lose(link);
             }
-            if ((link.pinged || link.reachable || learned.containsValue(link))
-                    && now - Math.min(link.heardNanos, link.sentNanos) >= pingNanos) {
-                send(link, (peer, back) -> peer.pong(back));
+            String name = link.reachable ? link.peer.config.nodeName() : null;
+            boolean due = ring.needsPing(name, link.contact, link.heardNanos, link.sentNanos, now);
+            if (raisesAlarm && link.reachable) {
+                send(link, SimulatedChannel::onAlarm);
+            } else if (due && (link.pinged || link.reachable || learned.containsValue(link))) {
+                send(link, SimulatedChannel::pong);
             }
         }
-        process.after(pingNanos, this::checkLinks);
+        long check = ++checks;
+        process.after(pingNanos, () -> {
+            if (check == checks) {
+                checkLinks(true);
+            }
+        });
+    }
+
+    private void onAlarm(Link link) {
+        pong(link);
+        if (ring.onAlarm(time.now())) {
+            checkLinks(false);
+        }
     }
 
     private void pong(Link link) {
@@ -146,6 +170,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     private void lose(Link link) {
         if (link.reachable) {
             link.reachable = false;
+            ring.remove(link.peer.config.nodeName(), time.now());
             listener.peerReachable(link.peer.config.nodeName(), false);
         }
         List.copyOf(link.pending).forEach(call -> fail(link, call));
@@ -166,6 +191,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         if (closed || peer == null || !network.connects(localAddress(), link.address)) {
             return true;
         }
+        network.frames++;
         byte[] sentCluster = cluster;
         boolean stale = link.peer != null && link.peer != peer;
         link.sentNanos = time.now();
@@ -196,10 +222,12 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         }
         link.peer = from;
         link.heardNanos = time.now();
+        link.contact.hear();
         Link sameName = byName.get(from.config.nodeName());
         if (from != this && !link.reachable && (sameName == null || !sameName.reachable)) {
             byName.put(from.config.nodeName(), link);
             link.reachable = true;
+            ring.add(from.config.nodeName(), !from.config.storageless(), time.now());
             listener.peerReachable(from.config.nodeName(), true);
         }
         content.accept(this, link);
@@ -245,13 +273,16 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
 
     private boolean sendRaft(String name, int groupId, EncodedMessage message, VirtualNetwork.Traffic traffic) {
         Link link = byName.get(name);
+        if (link == null) {
+            return false;
+        }
         ByteBuffer bytes = encode(message);
-        return link != null
-                && send(link, traffic, bytes.remaining(), (peer, back) -> {
-                    if (back.reachable) {
-                        peer.listener.groupMessage(config.nodeName(), groupId, bytes.duplicate());
-                    }
-                });
+        link.contact.ask();
+        return send(link, traffic, bytes.remaining(), (peer, back) -> {
+            if (back.reachable) {
+                peer.listener.groupMessage(config.nodeName(), groupId, bytes.duplicate());
+            }
+        });
     }
 
     @Override
@@ -283,6 +314,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         }
         Call call = new Call(calls++, callback);
         link.pending.add(call);
+        link.contact.ask();
         ByteBuffer request = encode(EncodedMessage.of(payload));
         send(
                 link,

@@ -39,6 +39,7 @@ public final class VirtualNetwork {
     private final Set<List<String>> cuts = new HashSet<>();
     private boolean hasOutliers = true;
     private int partitions;
+    long frames;
     private long fixedDelayNanos;
 
     public VirtualNetwork(VirtualThreads threads, SplittableRandom random) {
@@ -49,6 +50,11 @@ public final class VirtualNetwork {
         this.carrier = carrier;
         this.threads = threads;
         this.random = random;
+    }
+
+    /** Returns how many frames have been sent. */
+    public long frames() {
+        return frames;
     }
 
     /** Cuts these hosts off from all other hosts. */

@@ -1,0 +1,188 @@
+package io.elastickv.embedded.internal.transport;
+
+import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which peers the failure detector watches, so that the number of pings does not grow with the cluster (ADR
+ * 0100).
+ *
+ * <p>The reachable nodes form a ring in the order of their names. A node watches the next nodes on the ring (its
+ * neighbors), and the peers that owe it an answer. The other links <em>rest</em>: they carry no pings, and their
+ * silence does not count. Whichever nodes fail, one of them is the neighbor of a survivor. That survivor raises an
+ * <em>alarm</em> after one missed ping, and every node then watches all its peers for a while.
+ *
+ * <p>Only the failure detector's thread may call the methods, unless a method says otherwise.
+ */
+public final class WatchRing {
+    /** The number of data nodes that are the neighbors of a node. */
+    private static final int NEIGHBORS = 2;
+    /** A cluster with fewer data nodes would save no pings. */
+    private static final int LARGE = 6;
+    /** A resting link is tested after this many timeouts of silence, because a single link can break too. */
+    private static final int LONGEST_REST_TIMEOUTS = 5;
+
+    /** The state of one link. */
+    public static final class Contact {
+        private volatile boolean asked;
+        private volatile boolean pinged;
+        private boolean rests;
+        private long restedNanos = Long.MIN_VALUE;
+
+        /** Records that a message is sent which the peer may answer. May be called on any thread. */
+        public void ask() {
+            if (!asked) {
+                asked = true;
+            }
+        }
+
+        /** Records that a frame has arrived. May be called on any thread. */
+        public void hear() {
+            if (asked || pinged) {
+                asked = false;
+                pinged = false;
+            }
+        }
+
+        /** Returns the time from which the peer's silence counts, given the time of the peer's last frame. */
+        public long silentSince(long heardNanos, long now) {
+            return rests ? now : Math.max(heardNanos, restedNanos);
+        }
+
+        /** Keeps a pause of the local process from counting as silence. */
+        public void skip(long pausedNanos) {
+            restedNanos += pausedNanos;
+        }
+    }
+
+    private final ChannelConfig config;
+    private final long pingNanos;
+    private final long timeoutNanos;
+    private final OncePerInterval alarms;
+    /** The reachable peers, and whether each stores data. */
+    private final NavigableMap<String, Boolean> peers = new TreeMap<>();
+
+    private final Set<String> neighbors = new HashSet<>();
+
+    private volatile boolean large;
+    private volatile long watchesAllUntilNanos;
+    private boolean missesNeighbor;
+
+    public WatchRing(ChannelConfig config) {
+        this.config = config;
+        this.pingNanos = config.timeouts().pingIntervalMillis() * 1_000_000L;
+        this.timeoutNanos = config.timeouts().unreachableAfterMillis() * 1_000_000L;
+        this.alarms = new OncePerInterval(Duration.ofNanos(timeoutNanos));
+    }
+
+    /** Returns whether the cluster is large enough for resting links. */
+    boolean isLarge() {
+        return large;
+    }
+
+    /** Returns whether links may rest. May be called on any thread. */
+    boolean isActive() {
+        return large && config.version().isActive(ClusterFeature.RESTING_LINKS);
+    }
+
+    /** Adds a peer that has become reachable. */
+    public void add(String peer, boolean storesData, long now) {
+        peers.put(peer, storesData);
+        arrange(now);
+    }
+
+    /** Removes a peer that has become unreachable. */
+    public void remove(String peer, long now) {
+        missesNeighbor |= large && neighbors.contains(peer);
+        peers.remove(peer);
+        arrange(now);
+    }
+
+    private void arrange(long now) {
+        large = Collections.frequency(peers.values(), true) + (config.storageless() ? 0 : 1) >= LARGE;
+        neighbors.clear();
+        if (large) {
+            addNeighbors();
+        }
+        onAlarm(now); // The nodes disagree about the ring for a moment.
+    }
+
+    /** Nodes without data are watched but not counted, because they are not connected to each other. */
+    private void addNeighbors() {
+        String name = config.nodeName();
+        int found = 0;
+        while (found < NEIGHBORS) {
+            Map.Entry<String, Boolean> next = Objects.requireNonNullElse(peers.higherEntry(name), peers.firstEntry());
+            name = next.getKey();
+            neighbors.add(name);
+            found += next.getValue() ? 1 : 0;
+        }
+    }
+
+    /** Ends the rest of all links, and returns whether they must be checked at once. May be called on any thread. */
+    public boolean onAlarm(long now) {
+        boolean wasCalm = now >= watchesAllUntilNanos;
+        watchesAllUntilNanos = now + 2 * timeoutNanos;
+        return wasCalm && isActive();
+    }
+
+    /**
+     * Returns whether this node must send an alarm to all its peers. Must be called once per ping interval, before the
+     * links are checked.
+     */
+    public boolean raisesAlarm(Function<String, @Nullable Contact> contacts, long now) {
+        for (String neighbor : neighbors) {
+            Contact contact = contacts.apply(neighbor);
+            missesNeighbor |= contact != null && contact.pinged;
+        }
+        boolean raises = missesNeighbor && alarms.tryAcquire(now);
+        missesNeighbor = false;
+        if (raises) {
+            onAlarm(now);
+        }
+        return raises;
+    }
+
+    /**
+     * Checks a link, and returns whether to ping the peer. Must be called once per ping interval.
+     *
+     * @param peer the peer's name, or null if the peer is unreachable
+     * @param heardNanos when the last frame arrived
+     * @param sentNanos when the last frame was sent
+     */
+    public boolean needsPing(@Nullable String peer, Contact contact, long heardNanos, long sentNanos, long now) {
+        boolean watchesAll = now < watchesAllUntilNanos;
+        boolean isNeighbor = neighbors.contains(peer);
+        boolean rested = contact.rests;
+        contact.rests = peer != null
+                && isActive()
+                && !(watchesAll || isNeighbor || contact.asked || contact.pinged)
+                && now - heardNanos < LONGEST_REST_TIMEOUTS * timeoutNanos;
+        if (contact.rests) {
+            return false;
+        }
+        if (rested && peer != null) {
+            // An alarm comes about two intervals after the failed node's last frame.
+            contact.restedNanos = watchesAll ? now - 2 * pingNanos : now;
+            if (!watchesAll && contact.asked) {
+                return false; // The answer is probably on its way.
+            }
+        }
+        // A ping that is only just not due would delay the alarm by a whole interval.
+        boolean due = now - Math.min(heardNanos, sentNanos) >= (isNeighbor ? pingNanos * 3 / 4 : pingNanos);
+        if (due) {
+            contact.pinged = true;
+        }
+        return due;
+    }
+}
