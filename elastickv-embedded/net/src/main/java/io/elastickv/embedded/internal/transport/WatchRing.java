@@ -172,12 +172,14 @@ public final class WatchRing {
             return false;
         }
         if (rested && peer != null) {
-            // An alarm comes about two intervals after the failed node's last frame.
-            contact.restedNanos = watchesAll ? now - 2 * pingNanos : now;
-            if (!watchesAll && contact.asked) {
-                return false; // The answer is probably on its way.
-            }
-        }
+            contact.restedNanos = now;
+if (!watchesAll && contact.asked) {
+return false; // The answer is probably on its way.
+} }
+if (watchesAll) {
+// An alarm comes about two intervals after the failed node's last frame.
+contact.restedNanos = Math.min(contact.restedNanos, now - 2 * pingNanos);
+}
         // A ping that is only just not due would delay the alarm by a whole interval.
         boolean due = now - Math.min(heardNanos, sentNanos) >= (isNeighbor ? pingNanos * 3 / 4 : pingNanos);
         if (due) {
