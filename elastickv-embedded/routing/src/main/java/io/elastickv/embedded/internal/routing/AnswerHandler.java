@@ -51,6 +51,9 @@ final class AnswerHandler {
         if (write.holder != client) {
             return; // The command has moved to another shard, which treats this attempt as unknown.
         }
+        if (result != null) {
+            client.served(write);
+        }
         if (status == Status.UNKNOWN) {
             write.maybeApplied = true;
         }
@@ -86,6 +89,7 @@ final class AnswerHandler {
         }
         operation.attemptPending = false;
         operation.attemptsHere = 0;
+        client.served(operation);
         operation.ticket = ticket;
         failures.note(operation, Status.WAITING, client.lastAsked());
         if (ticket == WaitTerms.NO_TICKET) {
@@ -110,6 +114,7 @@ final class AnswerHandler {
             return;
         }
         write.attemptPending = false;
+        client.served(write);
         if (write.maybeApplied) {
             write.needsResultFromLog = true;
             client.attempt(write);
@@ -148,6 +153,9 @@ final class AnswerHandler {
             return;
         }
         read.attemptPending = false;
+        if (result != null && (read.maxStalenessNanos == 0 || read.attemptsHere > 1)) {
+            client.served(read);
+        }
         if (misses) {
             client.onWrongShard(read);
         } else if (result == null && read.query instanceof KeyLockQuery && read.attemptsHere >= KEY_LOCK_ATTEMPTS) {

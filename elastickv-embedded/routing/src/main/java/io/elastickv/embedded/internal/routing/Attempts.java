@@ -37,6 +37,7 @@ final class Attempts {
     private final AnswerHandler outcomes;
     private final ReplicaChooser replicas;
     private final LocalResults localResults;
+    private final AnswerDelay delay = new AnswerDelay();
     private volatile @Nullable ShardEndpoint local;
 
     Attempts(
@@ -85,6 +86,7 @@ final class Attempts {
      */
     void write(ShardOperation.Write write, byte[] envelope, long timeoutNanos) {
         int attempt = write.currentAttempt;
+        long sentNanos = write.attemptStartNanos;
         ShardEndpoint endpoint = local;
         String leader = route.leader();
         write.asked = null;
@@ -109,6 +111,7 @@ final class Attempts {
 
                 @Override
                 public void applied(Object result) {
+                    delay.answered(sentNanos, loop.nowNanos());
                     outcomes.onWriteAnswer(write, attempt, Status.OK, null, (CommandResult) result);
                 }
 
@@ -245,6 +248,28 @@ final class Attempts {
         });
     }
 
+    /** Returns whether an attempt that has timed out is probably still waiting for its turn at a busy replica. */
+    boolean isProbablyQueued(ShardOperation operation) {
+        String leader = route.leader();
+        return (operation.asked == null || leader == null || leader.equals(operation.asked))
+                && delay.explains(operation.attemptStartNanos, loop.nowNanos());
+    }
+
+    /** Prepares the repetition of an attempt that has timed out. A late result still completes the operation. */
+    void abandon(ShardOperation operation) {
+        operation.attemptPending = false;
+        operation.currentAttempt++;
+        if (operation instanceof ShardOperation.Write write) {
+            write.maybeApplied = true;
+            localResults.forget(write);
+        }
+        String target = operation.target;
+        if (target != null) {
+            operation.lastProblem = problem(target, RpcFailure.NO_ANSWER);
+            forgetLeader(target);
+        }
+    }
+
     private WaitTerms termsOf(ShardOperation operation, boolean local) {
         boolean needsLog = operation instanceof ShardOperation.Write write && write.needsResultFromLog;
         return (local || operation.leadersQueue) && !needsLog
@@ -312,12 +337,15 @@ final class Attempts {
 
         private final ShardOperation operation;
         private final int attempt;
+        private final long sentNanos;
         private final String target;
 
         Answer(ShardOperation operation, String target) {
             this.operation = operation;
             this.attempt = operation.currentAttempt;
+            this.sentNanos = operation.attemptStartNanos;
             this.target = target;
+            operation.target = target;
         }
 
         abstract void onResponse(Response response);
@@ -344,6 +372,9 @@ final class Attempts {
             loop.executeUnlessEnded(() -> {
                 localResults.forget(operation);
                 Status status = response.status();
+                if (status == Status.OK) {
+                    delay.answered(sentNanos, loop.nowNanos());
+                }
                 boolean served = status == Status.OK
                         || status == Status.WRONG_SHARD
                         || status == Status.WAITING
@@ -370,7 +401,7 @@ final class Attempts {
         @Override
         public void failure(RpcFailure failure) {
             loop.executeUnlessEnded(() -> {
-                if (failure != RpcFailure.NO_ROOM) {
+                if (failure != RpcFailure.NO_ROOM && attempt == operation.currentAttempt) {
                     forgetLeader(target);
                 }
                 onFailure(failure);

@@ -262,7 +262,7 @@ final class RouterServer {
         ShardEndpoint.ReadReply reply = new ShardEndpoint.ReadReply() {
             @Override
             public BooleanSupplier beginSlowRead() {
-                // The client discards an answer that arrives after the timeout of its attempt.
+                // The client repeats the query after the timeout of its attempt.
                 long endNanos = router.scheduler().nanoTime() + ShardClient.ATTEMPT_TIMEOUT_NANOS;
                 return () -> router.scheduler().nanoTime() - endNanos < 0;
             }

@@ -37,6 +37,8 @@ public final class ShardClient implements EventLoop.Ticker {
 
     private static final byte[] NO_ENVELOPE = {};
     static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
+    /** How long the answer to an attempt is accepted, even if the request has been repeated meanwhile. */
+    private static final long LATE_ANSWER_NANOS = 16_000_000_000L;
 
     private final String self;
     private final ShardRoute route;
@@ -47,6 +49,9 @@ public final class ShardClient implements EventLoop.Ticker {
     private final Attempts attempts;
     private final PendingOperations pending;
     private final SendWindow window;
+    // The budgets are separate, because a shard may serve reads while it refuses writes.
+    private final RetryBudget readRetries;
+    private final RetryBudget writeRetries;
     private final Increments increments;
     private final ClientSession session;
     private final RoutingFailures failures;
@@ -75,6 +80,8 @@ public final class ShardClient implements EventLoop.Ticker {
                 self, route, loop, rpc, routes, new AnswerHandler(this, failures, jitter), admission, local);
         this.pending = new PendingOperations(loop, this);
         this.window = new SendWindow(loop, admission, this::attempt);
+        this.readRetries = new RetryBudget(loop.nowNanos());
+        this.writeRetries = new RetryBudget(loop.nowNanos());
         this.increments = new Increments(this, admission);
         this.session = new ClientSession(self, route, loop, this);
     }
@@ -190,6 +197,10 @@ public final class ShardClient implements EventLoop.Ticker {
             expire(operation); // The caller has stopped waiting, so an attempt would only add load.
             return;
         }
+        if (!budgetOf(operation).allows(operation, pending.size(), now)) {
+            retryIn(operation, Backoff.STANDARD.jitteredNanos(0, jitter));
+            return;
+        }
         if (operation instanceof ShardOperation.Write write) {
             if (!admission.maySend(write)) {
                 write.overloaded = true;
@@ -218,13 +229,24 @@ public final class ShardClient implements EventLoop.Ticker {
         operation.attemptsHere++;
         operation.currentAttempt++;
         operation.attemptPending = true;
+        operation.target = null;
+        operation.attemptStartNanos = now;
         operation.attemptDeadlineNanos = now + ATTEMPT_TIMEOUT_NANOS;
-        long timeoutNanos = Math.max(1, Math.min(ATTEMPT_TIMEOUT_NANOS, operation.deadlineNanos - now));
+        long timeoutNanos = Math.max(1, Math.min(LATE_ANSWER_NANOS, operation.deadlineNanos - now));
         if (operation instanceof ShardOperation.Write write) {
             attempts.write(write, envelope, timeoutNanos);
         } else {
             attempts.read((ShardOperation.Read) operation, timeoutNanos);
         }
+    }
+
+    private RetryBudget budgetOf(ShardOperation operation) {
+        return operation instanceof ShardOperation.Write ? writeRetries : readRetries;
+    }
+
+    /** Records that the shard has served an attempt, which lifts the limit on retries. */
+    void served(ShardOperation operation) {
+        budgetOf(operation).served(loop.nowNanos());
     }
 
     ShardClient ownerOf(ShardOperation operation) {
@@ -372,10 +394,12 @@ public final class ShardClient implements EventLoop.Ticker {
             }
             if (nowNanos - operation.deadlineNanos >= 0) {
                 expire(operation);
+            } else if (!operation.attemptPending) {
+                attempt(operation);
+            } else if (attempts.isProbablyQueued(operation)) {
+                operation.attemptDeadlineNanos = nowNanos + ATTEMPT_TIMEOUT_NANOS / 4;
             } else {
-                if (operation.attemptPending && operation instanceof ShardOperation.Write write) {
-                    write.maybeApplied = true;
-                }
+                attempts.abandon(operation);
                 attempt(operation);
             }
         }

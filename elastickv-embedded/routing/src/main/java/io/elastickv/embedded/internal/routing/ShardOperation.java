@@ -68,6 +68,11 @@ abstract class ShardOperation {
     @Nullable
     String asked;
 
+    /** The node to which the pending attempt was sent, or null for the local replica. */
+    @Nullable
+    String target;
+
+    long attemptStartNanos;
     long attemptDeadlineNanos;
     long retryAtNanos = Long.MIN_VALUE;
     /** Also read by the thread that runs a slow read. */

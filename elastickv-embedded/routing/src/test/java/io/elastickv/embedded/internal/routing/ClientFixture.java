@@ -46,6 +46,8 @@ public final class ClientFixture implements AutoCloseable {
         public final byte[] payload;
         private final RpcCallback callback;
         private boolean answered;
+        /** The time at which the transport would give up on the answer. */
+        long deadlineNanos;
 
         Sent(String peer, int method, byte[] payload, RpcCallback callback) {
             this.peer = peer;
@@ -125,7 +127,9 @@ public final class ClientFixture implements AutoCloseable {
                     @Override
                     public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
                         assertThat(timeoutNanos).isPositive();
-                        sent.add(new Sent(peer, method, payload, callback));
+                        Sent request = new Sent(peer, method, payload, callback);
+                        request.deadlineNanos = manual.nanos() + timeoutNanos;
+                        sent.add(request);
                     }
 
                     @Override

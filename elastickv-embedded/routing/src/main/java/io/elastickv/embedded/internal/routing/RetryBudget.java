@@ -1,0 +1,38 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.common.OncePerInterval;
+import java.time.Duration;
+
+/**
+ * Limits the retries while a shard serves nothing (ADR 0085). Must be used on the event loop of the shard's client.
+ *
+ * <p>A thousand operations that search for a leader would send ten thousand requests per second. Replicas with little
+ * processor time would then be too busy with their refusals to elect that leader.
+ */
+final class RetryBudget {
+    /** With at most this many operations, the delays between retries suffice. */
+    private static final int FEW_OPERATIONS = 32;
+    /** A split or a transfer of the leadership ends within this time. */
+    private static final long OUTAGE_NANOS = 250_000_000L;
+
+    private final OncePerInterval probes = new OncePerInterval(Duration.ofMillis(50));
+    private long servedNanos;
+
+    RetryBudget(long nowNanos) {
+        this.servedNanos = nowNanos;
+    }
+
+    /** Records that the shard has served an attempt. */
+    void served(long nowNanos) {
+        servedNanos = nowNanos;
+    }
+
+    /** Returns whether an operation may be sent now, while the shard's client has the given number of operations. */
+    boolean allows(ShardOperation operation, int operations, long nowNanos) {
+        return operation.attemptsHere == 0
+                || operations <= FEW_OPERATIONS
+                || nowNanos - servedNanos < OUTAGE_NANOS
+                || nowNanos - operation.startNanos < OUTAGE_NANOS
+                || probes.tryAcquire(nowNanos);
+    }
+}
