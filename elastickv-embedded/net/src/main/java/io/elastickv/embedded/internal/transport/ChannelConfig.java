@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param discovery returns further addresses of nodes, and may block or throw; null if there is no discovery
  * @param tls the TLS settings, or null for unencrypted connections
  * @param version the active cluster version
+ * @param linksMayRest returns whether all nodes take part in the {@link WatchRing}
  * @param storageless whether the node stores no data, as is the case for a client
  * @param incarnation a number that increases with every start of the node with this name
  * @param timeouts the intervals and timeouts of the network
@@ -37,6 +39,7 @@ public record ChannelConfig(
         @Nullable Callable<List<PeerAddress>> discovery,
         @Nullable TlsPolicy tls,
         ClusterVersion version,
+        BooleanSupplier linksMayRest,
         boolean storageless,
         long incarnation,
         Timeouts timeouts,
@@ -131,6 +134,7 @@ public record ChannelConfig(
         private @Nullable Callable<List<PeerAddress>> discovery;
         private @Nullable TlsPolicy tls;
         private ClusterVersion version = new ClusterVersion();
+        private BooleanSupplier linksMayRest = () -> false;
         private boolean storageless;
         private Timeouts timeouts = Timeouts.DEFAULT;
         private int maxOutboxBytesPerPeer = DEFAULT_MAX_OUTBOX_BYTES_PER_PEER;
@@ -169,6 +173,11 @@ public record ChannelConfig(
             return this;
         }
 
+        public Builder linksMayRest(BooleanSupplier value) {
+            linksMayRest = value;
+            return this;
+        }
+
         public Builder storageless(boolean value) {
             storageless = value;
             return this;
@@ -199,6 +208,7 @@ public record ChannelConfig(
                     discovery,
                     tls,
                     version,
+                    linksMayRest,
                     storageless,
                     incarnation,
                     timeouts,

@@ -33,7 +33,7 @@ final class LazyHeartbeats extends FD_ALL3 {
     protected Runnable createTimeoutChecker() {
         Runnable check = super.createTimeoutChecker();
         return () -> {
-            if (ring.isActive()) {
+            if (ring.isAllowed()) {
                 newestMembers().forEach(this::confirmIfReachable);
             }
             if (ring.isActive() && !storageless) {

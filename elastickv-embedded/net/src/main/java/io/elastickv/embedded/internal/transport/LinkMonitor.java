@@ -241,8 +241,8 @@ public final class LinkMonitor {
         boolean due = ring.needsPing(link.reachable ? link.name : null, link.contact, heard, link.lastSendNanos, now);
         long silence = now - Math.max(link.contact.silentSince(heard, now), link.createdNanos);
         boolean wanted = link.seed || link.learned || link.discovered || (link.inView && !link.storageless);
-        // A client pings the members itself, except in a large cluster.
-        if (wanted || sendsAlarm || (link.reachable && ring.isLarge())) {
+        // A client pings the members itself, unless its links rest.
+        if (wanted || sendsAlarm || (link.reachable && ring.isAllowed())) {
             if (due || sendsAlarm || heard < 0) {
                 link.outbox.addStamp(Frames.PING, sendsAlarm ? Frames.ALARM_STAMP : now);
                 link.signal();
@@ -293,7 +293,7 @@ public final class LinkMonitor {
             }
             if (!peer.reachable && reachable) {
                 peer.reachable = true;
-                ring.add(name, !link.storageless, now);
+                ring.add(name, !link.storageless);
                 notifyListener(name, true, "heard");
             }
             peer.link = link;

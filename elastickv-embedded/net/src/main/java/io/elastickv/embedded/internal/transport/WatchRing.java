@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.common.OncePerInterval;
-import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -85,36 +84,37 @@ public final class WatchRing {
         this.alarms = new OncePerInterval(Duration.ofNanos(timeoutNanos));
     }
 
-    /** Returns whether the cluster is large enough for resting links. */
-    boolean isLarge() {
-        return large;
+    /** Returns whether other nodes may let their links rest. They may reach more nodes than this one. Thread-safe. */
+    boolean isAllowed() {
+        return config.linksMayRest().getAsBoolean();
     }
 
     /** Returns whether links may rest. May be called on any thread. */
     boolean isActive() {
-        return large && config.version().isActive(ClusterFeature.RESTING_LINKS);
+        return large && isAllowed();
     }
 
     /** Adds a peer that has become reachable. */
-    public void add(String peer, boolean storesData, long now) {
+    public void add(String peer, boolean storesData) {
         peers.put(peer, storesData);
-        arrange(now);
+        arrange();
     }
 
     /** Removes a peer that has become unreachable. */
     public void remove(String peer, long now) {
-        missesNeighbor |= large && neighbors.contains(peer);
-        peers.remove(peer);
-        arrange(now);
+        if (Boolean.TRUE.equals(peers.remove(peer))) {
+            missesNeighbor |= neighbors.contains(peer);
+            onAlarm(now); // The lost node no longer watches its own neighbors.
+        }
+        arrange();
     }
 
-    private void arrange(long now) {
+    private void arrange() {
         large = Collections.frequency(peers.values(), true) + (config.storageless() ? 0 : 1) >= LARGE;
         neighbors.clear();
         if (large) {
             addNeighbors();
         }
-        onAlarm(now); // The nodes disagree about the ring for a moment.
     }
 
     /** Nodes without data are watched but not counted, because they are not connected to each other. */
@@ -173,13 +173,14 @@ public final class WatchRing {
         }
         if (rested && peer != null) {
             contact.restedNanos = now;
-if (!watchesAll && contact.asked) {
-return false; // The answer is probably on its way.
-} }
-if (watchesAll) {
-// An alarm comes about two intervals after the failed node's last frame.
-contact.restedNanos = Math.min(contact.restedNanos, now - 2 * pingNanos);
-}
+            if (!watchesAll && contact.asked) {
+                return false; // The answer is probably on its way.
+            }
+        }
+        if (watchesAll) {
+            // An alarm comes about two intervals after the failed node's last frame.
+            contact.restedNanos = Math.min(contact.restedNanos, now - 2 * pingNanos);
+        }
         // A ping that is only just not due would delay the alarm by a whole interval.
         boolean due = now - Math.min(heardNanos, sentNanos) >= (isNeighbor ? pingNanos * 3 / 4 : pingNanos);
         if (due) {

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -42,7 +41,7 @@ class ClusterChannelTest {
     private static final int ECHO = 1;
     private final List<TestNode> nodes = new ArrayList<>();
     private final PartitionableNetwork network = new PartitionableNetwork();
-    private final ClusterVersion version = new ClusterVersion();
+    private volatile boolean linksMayRest;
 
     @AfterEach
     void closeAll() {
@@ -84,7 +83,7 @@ class ClusterChannelTest {
         for (int i = 0; i < count; i++) {
             ChannelConfig.Builder config = TestNode.config("n" + (i + 1), addresses.get(i), addresses)
                     .timeouts(timeouts)
-                    .version(version);
+                    .linksMayRest(() -> linksMayRest);
             TestNode node = new TestNode(config.linkFilter(network).build());
             node.channel.rpc().register(ECHO, (from, payload, responder) -> {
                 byte[] bytes = new byte[payload.remaining()];
@@ -138,7 +137,7 @@ class ClusterChannelTest {
 
     @Test
     void linksRestInALargeClusterUntilANeighborRaisesAnAlarm() throws Exception {
-        version.raise(ClusterVersion.CURRENT);
+        linksMayRest = true;
         startCluster(6, TestNode.unreachableAfter(Duration.ofSeconds(2)));
         TestNode first = nodes.get(0);
         Link opposite = first.channel.links().named("n4");

@@ -17,7 +17,8 @@ final class AnswerDelay {
     void answered(long sentNanos, long nowNanos) {
         long nanos = nowNanos - sentNanos;
         if (nanos >= SLOW_NANOS) {
-            slowestNanos = Math.max(nanos, recentNanos(nowNanos));
+            // The memory of an outlier fades as the time passes.
+            slowestNanos = Math.max(nanos, recentNanos(nowNanos) - (nowNanos - answeredNanos));
             answeredNanos = nowNanos;
         }
     }

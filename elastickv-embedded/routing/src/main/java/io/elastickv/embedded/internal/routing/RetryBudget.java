@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import java.time.Duration;
 
@@ -22,7 +23,7 @@ final class RetryBudget {
         this.servedNanos = nowNanos;
     }
 
-    /** Records that the shard has served an attempt. */
+    /** Records that the shard has served an attempt, or has elected a leader. */
     void served(long nowNanos) {
         servedNanos = nowNanos;
     }
@@ -30,6 +31,8 @@ final class RetryBudget {
     /** Returns whether an operation may be sent now, while the shard's client has the given number of operations. */
     boolean allows(ShardOperation operation, int operations, long nowNanos) {
         return operation.attemptsHere == 0
+                || operation.admittedBytes < 0 // The operation finishes or keeps alive earlier work.
+                || (operation instanceof ShardOperation.Read read && read.query instanceof KeyLockQuery)
                 || operations <= FEW_OPERATIONS
                 || nowNanos - servedNanos < OUTAGE_NANOS
                 || nowNanos - operation.startNanos < OUTAGE_NANOS

@@ -55,6 +55,7 @@ public final class ShardClient implements EventLoop.Ticker {
     private final Increments increments;
     private final ClientSession session;
     private final RoutingFailures failures;
+    private long leaderTerm;
     private boolean retired;
     private boolean closed;
     private @Nullable String shedding;
@@ -232,7 +233,10 @@ public final class ShardClient implements EventLoop.Ticker {
         operation.target = null;
         operation.attemptStartNanos = now;
         operation.attemptDeadlineNanos = now + ATTEMPT_TIMEOUT_NANOS;
-        long timeoutNanos = Math.max(1, Math.min(LATE_ANSWER_NANOS, operation.deadlineNanos - now));
+        // An open request keeps its command in memory, even after a repetition has ended the operation.
+        boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;
+        long timeoutNanos =
+                Math.max(1, Math.min(large ? ATTEMPT_TIMEOUT_NANOS : LATE_ANSWER_NANOS, operation.deadlineNanos - now));
         if (operation instanceof ShardOperation.Write write) {
             attempts.write(write, envelope, timeoutNanos);
         } else {
@@ -417,7 +421,14 @@ public final class ShardClient implements EventLoop.Ticker {
      * early is safe, because client sessions detect duplicates. May be called from any thread.
      */
     public void leaderLearned() {
-        loop.executeUnlessEnded(() -> pending.leaderChanged(route.leader()));
+        loop.executeUnlessEnded(() -> {
+            pending.leaderChanged(route.leader());
+            if (route.term() > leaderTerm) {
+                leaderTerm = route.term();
+                readRetries.served(loop.nowNanos());
+                writeRetries.served(loop.nowNanos());
+            }
+        });
     }
 
     /** Starts using a local replica. Must be called on the event loop. */

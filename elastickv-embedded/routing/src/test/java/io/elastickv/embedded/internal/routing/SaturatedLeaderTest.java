@@ -56,10 +56,10 @@ class SaturatedLeaderTest {
 
     @Test
     void aNewLeaderReceivesTheRequestsAtOnce() {
-        node.sent.clear();
+        refuse(1);
         node.route.learn(2, "n3");
         node.manual.run();
-        node.manual.advance(Duration.ofMillis(100));
+        node.manual.advance(Duration.ofMillis(120));
 
         assertThat(node.sent)
                 .hasSize(node.admission.operations())

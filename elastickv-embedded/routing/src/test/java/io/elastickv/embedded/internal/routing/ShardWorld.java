@@ -269,7 +269,9 @@ final class ShardWorld implements AutoCloseable {
             after(delay(), () -> answer(answered, () -> callback.failure(RpcFailure.NOT_SENT)));
             return;
         }
-        long requestNanos = fate <= 2 ? timeoutNanos + delay() * random.nextInt(500) : delay();
+        long requestNanos = fate <= 2
+                ? Math.min(timeoutNanos, ShardClient.ATTEMPT_TIMEOUT_NANOS) + delay() * random.nextInt(500)
+                : delay();
         if (fate != 3) {
             after(requestNanos, () -> {
                 byte[] response = serve(peer, method, sent);

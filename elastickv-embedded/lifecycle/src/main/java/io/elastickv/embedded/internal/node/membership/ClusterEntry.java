@@ -15,6 +15,7 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.NodeChannel;
@@ -349,6 +350,7 @@ public final class ClusterEntry {
                 .discovery(known == null ? contacts.discovery() : discoveryOfMember(contacts, known))
                 .tls(config.network().tls())
                 .version(version)
+                .linksMayRest(() -> version.isActive(ClusterFeature.RESTING_LINKS))
                 .storageless(config.storageless())
                 .linkFilter(config.network().linkFilter())
                 .maxOutboxBytesPerPeer(MemoryLimits.HERE.outboxBytes())

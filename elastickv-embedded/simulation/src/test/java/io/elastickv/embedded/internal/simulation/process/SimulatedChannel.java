@@ -227,7 +227,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         if (from != this && !link.reachable && (sameName == null || !sameName.reachable)) {
             byName.put(from.config.nodeName(), link);
             link.reachable = true;
-            ring.add(from.config.nodeName(), !from.config.storageless(), time.now());
+            ring.add(from.config.nodeName(), !from.config.storageless());
             listener.peerReachable(from.config.nodeName(), true);
         }
         content.accept(this, link);
