@@ -165,6 +165,7 @@
                                         <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
                                         <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
                                         <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/KeyLeasesIT.java</include>
                                         <include>io/elastickv/embedded/it/store/MapsIT.java</include>
                                         <include>io/elastickv/embedded/it/store/SetsIT.java</include>
                                         <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>

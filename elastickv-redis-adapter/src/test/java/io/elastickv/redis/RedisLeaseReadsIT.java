@@ -113,6 +113,44 @@ class RedisLeaseReadsIT {
         }
     }
 
+    @Test
+    void getsOnANodeWithoutAReplicaEarnAKeyLeaseAndSeeEveryChange() throws IOException {
+        try (LocalCluster cluster = LocalCluster.builder()
+                        .nodes(1)
+                        .shards(1)
+                        .customize((i, node) -> node.leaseReads())
+                        .startAndAwaitReady();
+                ElastickvNode holder = cluster.clientBuilder("holder").leaseReads().start();
+                RedisAdapter adapter = RedisAdapter.builder(holder)
+                        .bind("127.0.0.1", 0)
+                        .timeout(SharedNode.TIMEOUT)
+                        .start();
+                RawClient client = new RawClient(adapter.address())) {
+            await().atMost(SharedNode.TIMEOUT).until(NodeInternals.of(holder)::supportsCollections);
+            getUntilLocal(holder, client, "$-1\r\n");
+            cluster.store(0).put(Bytes.utf8("a"), Bytes.utf8("1"));
+            getUntilLocal(holder, client, "$1\r\n1\r\n");
+
+            client.send("GET a\r\nINCR a\r\nGET a\r\n");
+            assertThat(client.reply() + client.reply() + client.reply()).isEqualTo("$1\r\n1\r\n:2\r\n$1\r\n2\r\n");
+            getUntilLocal(holder, client, "$1\r\n2\r\n");
+
+            client.inline("FLUSHALL");
+            getUntilLocal(holder, client, "$-1\r\n");
+            client.inline("HSET a field v");
+            assertThat(client.inline("GET a")).startsWith("-WRONGTYPE");
+        }
+    }
+
+    /** Repeats {@code GET a} until a lease has answered several times. Every reply must be the expected one. */
+    private static void getUntilLocal(ElastickvNode node, RawClient client, String expected) {
+        long enough = node.statistics().leaseReads() + 10;
+        await().atMost(SharedNode.TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
+            assertThat(client.inline("GET a")).isEqualTo(expected);
+            return node.statistics().leaseReads() >= enough;
+        });
+    }
+
     /** Waits until the node holds a lease, sends the commands as one pipeline, and returns their replies. */
     private static String underLease(NodeInternals node, RawClient client, String... commands) throws IOException {
         await().atMost(SharedNode.TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {

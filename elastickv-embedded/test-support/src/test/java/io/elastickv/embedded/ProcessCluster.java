@@ -114,7 +114,7 @@ public final class ProcessCluster implements AutoCloseable {
                 .storageless()
                 .seeds(seeds());
         ProcessNode.engine(settings).select(builder, memberNames());
-        return builder;
+        return ProcessNode.usesLeases(settings) ? builder.leaseReads() : builder;
     }
 
     public ElastickvNode client() {

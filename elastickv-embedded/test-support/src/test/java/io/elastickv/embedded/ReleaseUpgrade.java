@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
-/** Upgrades three processes from a released library to this version, one at a time and under load. */
+/** Upgrades processes from a released library to this version, one at a time and under load. */
 public final class ReleaseUpgrade implements AutoCloseable {
     public static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -34,18 +34,22 @@ public final class ReleaseUpgrade implements AutoCloseable {
     private final int from;
 
     /**
-     * Starts the members with the released library.
+     * Starts three members with the released library.
      *
      * @param release the class path from {@link ReleasedLibrary#compile}
      * @param from the cluster version of the release
      * @param moreSettings further settings of {@link ProcessNode}
      */
     public ReleaseUpgrade(Path directory, String release, int from, Map<String, String> moreSettings) {
+        this(directory, release, from, moreSettings, 3);
+    }
+
+    ReleaseUpgrade(Path directory, String release, int from, Map<String, String> moreSettings, int members) {
         this.release = release;
         this.from = from;
         settings.putAll(moreSettings);
         settings.put("patch", this.release);
-        this.cluster = new ProcessCluster(directory, "128m", settings);
+        this.cluster = new ProcessCluster(directory, "128m", settings, members);
     }
 
     /**
@@ -147,7 +151,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
         try {
             await().atMost(PATIENCE)
                     .untilAsserted(
-                            () -> assertThat(old.output()).contains("has activated " + active, "update node p3"));
+                            () -> assertThat(old.output()).contains("has activated " + active, "update node " + old.name()));
         } finally {
             old.kill();
             old.awaitEnd();

@@ -59,6 +59,11 @@ final class ServicesLoad implements AutoCloseable {
     private static final List<Bytes> ACCOUNTS =
             List.of(Bytes.utf8("{a}account"), Bytes.utf8("{b}account"), Bytes.utf8("{c}account"));
 
+    /** Counters in both shards that are read often enough to get leases. */
+    static final List<Bytes> HOT = List.of(Bytes.utf8("{a}hot"), Bytes.utf8("{b}hot"));
+
+    private static final int READS_PER_WRITE = 25;
+
     /** Further calls for each iteration, which another module provides. */
     interface Work {
         void start(ElastickvNode node, Consumer<String> failures);
@@ -72,6 +77,7 @@ final class ServicesLoad implements AutoCloseable {
 
     private final ElastickvNode node;
     private final @Nullable Work work;
+    private final boolean usesLeases;
     private final KeyValueStore store;
     private final DistributedMap<String, Long> counters;
     private final DistributedMap<String, Long> progress;
@@ -84,9 +90,10 @@ final class ServicesLoad implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "services-load");
     private volatile boolean stopping;
 
-    private ServicesLoad(ElastickvNode node, @Nullable Work work) {
+    private ServicesLoad(ElastickvNode node, @Nullable Work work, boolean usesLeases) {
         this.node = node;
         this.work = work;
+        this.usesLeases = usesLeases;
         this.store = node.store().withTimeout(TIMEOUT);
         this.counters = counters(node);
         this.progress = node.map("progress", Codecs.utf8(), NUMBERS).withTimeout(TIMEOUT);
@@ -104,7 +111,7 @@ final class ServicesLoad implements AutoCloseable {
     /** Starts a load. Until the load is stopped, the caller must hold the {@link #heldLock}. */
     static ServicesLoad start(ElastickvNode node, Map<String, String> settings) {
         Work work = settings.containsKey("work") ? ProcessNode.create(Work.class, settings.get("work")) : null;
-        ServicesLoad load = new ServicesLoad(node, work);
+        ServicesLoad load = new ServicesLoad(node, work, ProcessNode.usesLeases(settings));
         if (work != null) {
             work.start(node, load.failures::add);
         }
@@ -179,6 +186,9 @@ final class ServicesLoad implements AutoCloseable {
                         .isEmpty();
                 transferInTurn();
                 callFunction();
+                if (usesLeases) {
+                    writeAndReadOften(HOT.get((int) (completed.get() % HOT.size())));
+                }
                 if (work != null) {
                     work.iterate(id, completed.get());
                 }
@@ -187,6 +197,15 @@ final class ServicesLoad implements AutoCloseable {
             }
         } catch (RuntimeException | InterruptedException | AssertionError e) {
             failures.add(e.toString());
+        }
+    }
+
+    private void writeAndReadOften(Bytes counter) {
+        long newest = store.increment(counter, 1);
+        for (int i = 0; i < READS_PER_WRITE; i++) {
+            long seen = read(store, counter);
+            assertThat(seen).as("a read of a hot key").isGreaterThanOrEqualTo(newest);
+            newest = seen;
         }
     }
 

@@ -1,7 +1,10 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Upgrades three processes from a release to this version, under a load that uses every service. The class is in this
+ * Upgrades processes from a release to this version, under a load that uses every service. The class is in this
  * module because the load includes Redis commands and Lua scripts.
  *
  * @param commit the commit of the release
@@ -39,13 +42,32 @@ record ServicesUpgrade(String commit, int version) {
         String release = ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new));
         Map<String, String> settings = new HashMap<>(moreSettings);
         settings.put("work", ThirdVersionWork.class.getName());
-        try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, version, settings)) {
-            long iterations = upgrade.run(() -> {});
-            assertThat(ServicesLoad.unknownCalls(upgrade.cluster.client())).isZero();
-            ThirdVersionWork.checkTotals(upgrade.cluster.client(), iterations);
+        boolean leases = ProcessNode.usesLeases(settings);
+        // With four members, each shard has no replica on one member.
+        try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, version, settings, leases ? 4 : 3)) {
+            ElastickvNode client = upgrade.cluster.client();
+            long iterations = upgrade.run(() -> assertThat(client.statistics().leaseReads())
+                    .as("reads under a key lease in a mixed cluster")
+                    .isZero());
+            if (leases) {
+                assertKeyLeasesAreInUse(client);
+            }
+            assertThat(ServicesLoad.unknownCalls(client)).isZero();
+            ThirdVersionWork.checkTotals(client, iterations);
             upgrade.assertClusterRefusesTheRelease();
             upgrade.assertReleaseRefusesTheDirectory(
                     "(cluster version " + version + ")", "start the node with the newer version of the library");
+        }
+    }
+
+    private static void assertKeyLeasesAreInUse(ElastickvNode client) {
+        for (Bytes key : ServicesLoad.HOT) {
+            Bytes newest = Bytes.utf8("" + client.store().increment(key, 1));
+            long before = client.statistics().leaseReads();
+            await().atMost(ReleaseUpgrade.PATIENCE).until(() -> {
+                assertThat(client.store().get(key).orElseThrow().value()).isEqualTo(newest);
+                return client.statistics().leaseReads() > before;
+            });
         }
     }
 }

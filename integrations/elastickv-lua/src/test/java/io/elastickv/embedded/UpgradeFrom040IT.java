@@ -33,7 +33,7 @@ final class UpgradeFrom040IT {
         UPGRADE.onTheDiskStorage(directory);
     }
 
-    /** Old and new nodes grant each other leases. */
+    /** Old and new nodes grant each other read leases. Key leases begin only after the upgrade. */
     @Test
     @Tag("extended")
     void noCallFailsWithLeaseReads() throws Exception {
