@@ -251,7 +251,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         abandonment.begin();
         threads.everyEvenIfBlocked(Peers.STATUS_MILLIS, false, () -> ifParticipating(gossip::tick));
         services.begin(lifecycle::isOpen);
-        placement.begin(threads, loops);
+        placement.begin(threads, loops, gossip.attributes());
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
         threads.everyEvenIfBlocked(

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.raft.LoopDelays;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,15 +31,17 @@ final class PaceWatch {
     private final Peers peers;
     private final List<LoopDelays> loops;
     private final Reports reports;
+    private final Map<String, String> ownAttributes;
     private final Runnable notifyPeers;
     private Slowness slowness = new Slowness();
     private long sampledNanos;
 
-    PaceWatch(NodeContext context, List<LoopDelays> loops, Reports reports, Runnable notifyPeers) {
+    PaceWatch(NodeContext context, List<LoopDelays> loops, Reports reports, Map<String, String> ownAttributes, Runnable notifyPeers) {
         this.context = context;
         this.peers = context.peers();
         this.loops = loops;
         this.reports = reports;
+        this.ownAttributes = ownAttributes;
         this.notifyPeers = notifyPeers;
         this.sampledNanos = context.config().environment().nanoTime();
     }
@@ -70,7 +73,7 @@ final class PaceWatch {
         } else if (!pace.slow() && wasSlow) {
             LOG.info("node {} is no longer slow, and may lead again", report.node());
         } else if (pace.slow()) {
-            handOver(others.stream().filter(node -> mayLead(node, catalog)).toList());
+            handOver(successors(others, catalog));
         }
     }
 
@@ -93,15 +96,30 @@ final class PaceWatch {
                 false);
     }
 
-    /** Excludes the nodes that would pass the leadership on. */
-    private boolean mayLead(String node, CatalogState catalog) {
+    /** Returns the nodes that would keep a leadership instead of passing it on. */
+    private List<String> successors(List<String> others, CatalogState catalog) {
+        // A node that cannot reach the meeting place gives up leaderships only while another node can reach it.
+        boolean generalOutage =
+                !reachesMeetingPlace(ownAttributes) && others.stream().noneMatch(this::reachesMeetingPlace);
+        return others.stream()
+                .filter(node -> isActive(node, catalog) && !peers.isSlow(node))
+                .filter(node -> generalOutage || reachesMeetingPlace(node))
+                .toList();
+    }
+
+    private static boolean isActive(String node, CatalogState catalog) {
         CatalogNode member = catalog.nodes().get(node);
+        return member != null && member.lifecycle() == NodeState.Lifecycle.ACTIVE;
+    }
+
+    private boolean reachesMeetingPlace(String node) {
         NodeStatus status = peers.liveStatus(node);
-        return member != null
-                && member.lifecycle() == NodeState.Lifecycle.ACTIVE
-                && status != null
-                && Boolean.parseBoolean(status.attributes().getOrDefault(Peers.MEETS, "true"))
-                && !peers.isSlow(node);
+        return status != null && reachesMeetingPlace(status.attributes());
+    }
+
+    /** Returns true also for a node that has no meeting place configured. */
+    private static boolean reachesMeetingPlace(Map<String, String> attributes) {
+        return Boolean.parseBoolean(attributes.getOrDefault(Peers.MEETS, "true"));
     }
 
     private void handOver(List<String> successors) {

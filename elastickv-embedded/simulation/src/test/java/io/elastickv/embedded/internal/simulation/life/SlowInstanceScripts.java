@@ -104,6 +104,26 @@ interface SlowInstanceScripts {
     }
 
     @Test
+    default void aSlowLeaderStepsBackUnlessOnlyItReachesTheMeetingPlace() {
+        script(life -> {
+            TimedFleet fleet = new TimedFleet(life, 3, 1, false, MeetingPlaceWait.WHEN_ALONE);
+            Instance slow = fleet.leaderOf(Catalog.GROUP);
+            Map<Integer, Long> terms = fleet.terms();
+            life.instances.stream()
+                    .filter(one -> one != slow)
+                    .forEach(one -> one.databaseFault = SimulatedDatabase.Fault.DOWN);
+            slow.setDistance(40 * MILLI);
+            life.pass(15 * SECOND);
+            assertThat(fleet.warnings()).hasSize(1);
+            assertThat(fleet.terms()).isEqualTo(terms);
+
+            slow.databaseFault = SimulatedDatabase.Fault.DOWN;
+            life.pass(10 * SECOND);
+            assertThat(TimedFleet.groupsLedBy(slow)).isEmpty();
+        });
+    }
+
+    @Test
     default void aDistantNodeKeepsItsLeasesWhileNothingIsWritten() {
         script(life -> {
             life.leaseReads = true;
