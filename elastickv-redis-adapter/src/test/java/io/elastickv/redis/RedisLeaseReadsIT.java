@@ -120,7 +120,8 @@ class RedisLeaseReadsIT {
                         .shards(1)
                         .customize((i, node) -> node.leaseReads())
                         .startAndAwaitReady();
-                ElastickvNode holder = cluster.clientBuilder("holder").leaseReads().start();
+                ElastickvNode holder =
+                        cluster.clientBuilder("holder").leaseReads().start();
                 RedisAdapter adapter = RedisAdapter.builder(holder)
                         .bind("127.0.0.1", 0)
                         .timeout(SharedNode.TIMEOUT)

@@ -150,8 +150,8 @@ public final class ReleaseUpgrade implements AutoCloseable {
         settings.remove("patch");
         try {
             await().atMost(PATIENCE)
-                    .untilAsserted(
-                            () -> assertThat(old.output()).contains("has activated " + active, "update node " + old.name()));
+                    .untilAsserted(() ->
+                            assertThat(old.output()).contains("has activated " + active, "update node " + old.name()));
         } finally {
             old.kill();
             old.awaitEnd();

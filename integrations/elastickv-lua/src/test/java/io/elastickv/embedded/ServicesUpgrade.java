@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Upgrades processes from a release to this version, under a load that uses every service. The class is in this
- * module because the load includes Redis commands and Lua scripts.
+ * Upgrades processes from a release to this version, under a load that uses every service. The class is in this module
+ * because the load includes Redis commands and Lua scripts.
  *
  * @param commit the commit of the release
  * @param version the cluster version of the release

@@ -38,7 +38,7 @@ public final class KeyGrants {
         /** Tells a holder to drop some parts, or its lease if the list is empty. The callback may run on any thread. */
         void invalidate(Id lease, List<Integer> parts, Runnable confirmed);
 
-        /** Notes for how long a confirmed notice was all that kept later entries from being committed. */
+        /** Records how long later entries had to wait only for the holder's confirmation. */
         void noteDelay(String holder, long nanos);
 
         /** Reserves the memory for one part, and returns whether there was room. */
@@ -92,7 +92,7 @@ public final class KeyGrants {
         this.nodes = nodes;
     }
 
-    /** Gives the leader's grant, which rests on the node lease with the given epoch. Returns null for a refusal. */
+    /** Gives the leader's grant, which ends with the node lease with the given epoch. Returns null for a refusal. */
     public @Nullable Electorate grantAsLeader(Id id, long epoch, Host host) {
         return core.leases().mayLeaseKeys() && add(id, epoch, host, true)
                 ? new Electorate(core.term(), core.configuration().voters())
@@ -131,7 +131,7 @@ public final class KeyGrants {
         }
     }
 
-    /** Runs a task when the replica has applied its present log, unless the grant ends first. */
+    /** Runs a task when the replica has applied all entries that are now in its log, unless the grant ends first. */
     public void afterAppendedEntries(Grant grant, Runnable task) {
         waiting.add(new Waiting(grant, core.lastIndex(), task));
         group.loop().markDirty(group);
@@ -206,7 +206,7 @@ public final class KeyGrants {
         }
     }
 
-    /** Lets the grants run out. The group's next replica on this node waits for their end. */
+    /** Lets the grants expire. The group's next replica on this node waits until they have expired. */
     void stop() {
         if (!grants.isEmpty()) {
             grants.values().forEach(grant -> grant.nodeLease.withdraw(false));
@@ -268,7 +268,7 @@ public final class KeyGrants {
         grant.forget(List.copyOf(grant.parts));
     }
 
-    /** One grant of this replica. */
+    /** A grant that this replica has given to one holder. */
     public final class Grant {
         private final Id id;
         private final NodeLeases.Given nodeLease;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only a watcher could tell the difference, so the command requires that the key is not watched. The command also
  * has no effect if the value is not a number, if the total overflows, or if a new key would expire at once. In all
- * these cases, the increments are sent singly.
+ * these cases, the increments are sent separately.
  *
  * <p>The command may follow its slot to another shard, so the outcome can arrive on any event loop.
  */
@@ -75,7 +75,7 @@ final class IncrementSum implements Completion<CommandResult> {
                 : (IncrementOrCreate) increment;
     }
 
-    /** Returns the first increments that can share a failure, because their callers wait about equally long. */
+    /** Returns the leading increments that can share a command, because their deadlines are almost equal. */
     static List<Write> compatiblePrefix(List<Write> increments) {
         Write first = increments.get(0);
         int count = 1;
@@ -137,7 +137,8 @@ final class IncrementSum implements Completion<CommandResult> {
 
     /**
      * Gives the increments their results in the order of their arrival. An increment that would overflow in that order
-     * counts as a later one. The total fits, so an increment in the opposite direction always remains.
+     * moves to the end of the queue. The loop ends, because the total fits, so an increment with the opposite sign must
+     * remain.
      */
     private void distribute(long valueBefore) {
         long value = valueBefore;

@@ -24,7 +24,7 @@ final class Increments {
 
     private static final long MAX_WAIT_NANOS = 50_000_000L;
 
-    /** How long a slot's increments are sent singly after the shard has refused a sum. */
+    /** How long a slot's increments are sent separately after the shard has refused a sum. */
     private static final long REFUSAL_NANOS = 10_000_000_000L;
 
     private final ShardClient client;
@@ -67,7 +67,7 @@ final class Increments {
         return false;
     }
 
-    /** Saves the round trip of a sum that the shard would refuse. */
+    /** Returns whether the local replica knows of a watch, in which case the shard would refuse a sum. */
     private boolean isWatched(byte[] key) {
         ShardEndpoint local = client.local();
         return local != null && local.stateMachine().system().feeds.mayBeWatched(key);
@@ -115,7 +115,7 @@ final class Increments {
         private long dueNanos;
 
         OfKey(ByteKey key) {
-            // The timer of this class does the overtaking, because the delay depends on each caller's timeout.
+            // This class starts overdue batches itself, because the delay depends on each caller's timeout.
             super(1, Overtaking.NEVER, 0, Increments.this::after, null);
             this.key = key;
         }

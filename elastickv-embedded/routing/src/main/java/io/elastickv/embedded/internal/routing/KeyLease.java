@@ -60,13 +60,13 @@ final class KeyLease {
     /** The nodes that were asked for a grant, beginning with the leader. */
     private final Map<String, NodeLeases.Held> grantors = new LinkedHashMap<>();
 
-    /** The node leases of the majority, beginning with the leader's. Empty unless the lease is in force. */
+    /** The node leases of the majority, beginning with the leader's. Empty unless the lease is active. */
     private volatile List<NodeLeases.Held> majority = List.of();
 
     /** No value that expires by this time is used. The leader revokes the lease before the log reaches this time. */
     private volatile long horizonMillis;
 
-    /** The leader's clock less this node's monotonic clock. */
+    /** The leader's clock minus this node's monotonic clock. */
     private volatile long offsetMillis;
 
     private KeyGrants.@Nullable Electorate electorate;
@@ -187,7 +187,7 @@ final class KeyLease {
     }
 
     private void askFollower(KeyGrants.Electorate all) {
-        // Each lease begins with another voter, in case one keeps refusing.
+        // Each lease asks the voters in a different order, in case one voter keeps refusing.
         List<String> voters = new ArrayList<>(all.voters());
         Collections.rotate(voters, Long.hashCode(number * 0x9E3779B97F4A7C15L));
         for (String voter : voters) {

@@ -96,7 +96,7 @@ final class KeyLeaseProtocol {
     /**
      * The values of the first requested keys. An empty element belongs to a key that gets no lease.
      *
-     * @param full whether the leader has just lacked the memory for a key of any holder
+     * @param full whether the leader has recently run out of memory for grants
      */
     record Fetched(long leaderMillis, boolean full, List<Optional<QueryResult.Value>> values) implements Writable {
         @Override

@@ -27,7 +27,7 @@ final class KeyLeaseServer {
     /** The heap that a replica needs to remember that one holder reads one part. */
     private static final int PART_BYTES = 160;
 
-    /** Every holder asks at least once in this time, and thus learns of a shortage. */
+    /** How long answers report a lack of memory. Every holder sends at least one request in this time. */
     private static final long SHORTAGE_NANOS = 1_200_000_000L;
 
     private static final int NOTICE_ATTEMPTS = 4;
@@ -128,7 +128,7 @@ final class KeyLeaseServer {
             List<Optional<QueryResult.Value>> values = new ArrayList<>();
             long limit = Math.min(fetch.maxBytes(), maxValueBytes);
             for (long left = limit; left > 0 && values.size() < keys.size(); ) {
-                // A value that expires by the horizon, is locked or belongs to another shard has another result.
+                // The result is not a Value if the key expires by the horizon, is locked or is in another shard.
                 QueryResult result = replica.queryCached(new Query.Get(keys.get(values.size())), fetch.horizonMillis());
                 QueryResult.Value found = result instanceof QueryResult.Value value ? value : null;
                 int length = found == null || found.value() == null

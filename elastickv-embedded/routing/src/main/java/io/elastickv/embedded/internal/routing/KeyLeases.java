@@ -29,7 +29,7 @@ final class KeyLeases {
     private final AtomicLong shortages = new AtomicLong();
     private final Map<Integer, KeyLease> byShard = new ConcurrentHashMap<>();
 
-    /** The numbers of the leases begin at a random value, which tells them from those of another process. */
+    /** Lease numbers begin at a random value, so that they differ from those of an earlier process. */
     private final long firstNumber;
 
     private final AtomicLong begun = new AtomicLong();
@@ -65,7 +65,7 @@ final class KeyLeases {
         return query instanceof Query.GetMany many && !keysOf(many).isEmpty() ? getMany(lease, many) : null;
     }
 
-    /** The receiver of a result owns its arrays. */
+    /** Copies a value, because the receiver of a result may modify its arrays. */
     private static @Nullable StoredValue copy(@Nullable StoredValue value) {
         return value == null ? null : new StoredValue(value.value().clone(), value.version(), value.expiresAtMillis());
     }

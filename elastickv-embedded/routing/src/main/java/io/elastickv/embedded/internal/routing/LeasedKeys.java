@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * run on the lease's event loop.
  */
 final class LeasedKeys {
-    /** The heap of an entry with its two parts, without the bytes of the key and the value. */
+    /** The heap size of an entry with its two parts, without the bytes of the key and the value. */
     private static final int ENTRY_BYTES = 320;
 
-    /** A lease that a write ends after fewer reads has cost more than it has saved. */
+    /** The number of reads that a lease must serve to be worth its messages. */
     private static final int WORTHWHILE_READS = 8;
 
     /** Counting stops here, so that the readers of a hot key do not keep writing to shared memory. */
@@ -170,7 +170,7 @@ final class LeasedKeys {
         }
     }
 
-    /** Returns the parts that the leader may forget. The next request must name them before its keys. */
+    /** Returns the parts that the leader may forget. The leader must remove them before it adds the next keys. */
     List<Integer> takeDropped() {
         List<Integer> taken = dropped;
         dropped = new ArrayList<>();

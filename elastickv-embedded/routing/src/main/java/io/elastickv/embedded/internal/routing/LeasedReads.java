@@ -30,7 +30,7 @@ public final class LeasedReads {
 
     private record Read(ShardEndpoint replica, long index, Query.Get query) {}
 
-    /** The bytes of the key leases that a node may hold, and separately of those that the node may grant. */
+    /** The memory limit for the key leases that a node holds. Its grants have a separate limit of the same size. */
     public record Limit(long bytes) {
         public static final Limit DEFAULT = new Limit(MemoryLimits.HERE.keyLeaseBytes());
     }
@@ -61,14 +61,14 @@ public final class LeasedReads {
         learners.compute(shard, (unused, old) -> learner);
     }
 
-    /** Returns the heap of the key leases that this node holds and grants. */
+    /** Returns the heap size of the key leases that this node holds and grants. */
     public long keyLeaseBytes() {
         KeyLeases held = keyLeases;
         KeyLeaseServer granting = server;
         return held == null || granting == null ? 0 : held.bytes() + granting.bytes();
     }
 
-    /** Returns the number of reads that a lease on the calling thread could have answered, but has not. */
+    /** Returns the number of reads that were eligible for a lease, but could not be answered on the calling thread. */
     public long misses() {
         return misses.sum();
     }

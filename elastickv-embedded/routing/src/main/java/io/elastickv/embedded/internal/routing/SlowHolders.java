@@ -16,7 +16,7 @@ final class SlowHolders {
     private static final int SCORE_FOR_A_BAN = 6;
     private static final long BAN_NANOS = 60_000_000_000L;
 
-    /** The number of a holder's slow confirmations less its fast ones, and the time of the last slow one. */
+    /** The number of a holder's slow confirmations minus its fast ones, and the time of the last slow one. */
     private record Score(int points, long slowNanos) {}
 
     private final LongSupplier nanos;
@@ -40,7 +40,7 @@ final class SlowHolders {
         }
         if (isBanned(holder)) {
             LOG.info(
-                    "node {} keeps delaying writes, and gets no key lease from this node for a minute. Its reads ask"
+                    "node {} keeps delaying writes, and gets no key lease from this node for a minute. Its reads go to"
                             + " the leader meanwhile. Check its garbage collection, processors and network",
                     holder);
         }

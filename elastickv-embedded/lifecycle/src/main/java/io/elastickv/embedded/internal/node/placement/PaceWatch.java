@@ -36,7 +36,12 @@ final class PaceWatch {
     private Slowness slowness = new Slowness();
     private long sampledNanos;
 
-    PaceWatch(NodeContext context, List<LoopDelays> loops, Reports reports, Map<String, String> ownAttributes, Runnable notifyPeers) {
+    PaceWatch(
+            NodeContext context,
+            List<LoopDelays> loops,
+            Reports reports,
+            Map<String, String> ownAttributes,
+            Runnable notifyPeers) {
         this.context = context;
         this.peers = context.peers();
         this.loops = loops;

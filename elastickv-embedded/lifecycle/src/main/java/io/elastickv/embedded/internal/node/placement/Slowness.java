@@ -12,13 +12,14 @@ import java.util.stream.Stream;
 
 /** Decides from one sample per second whether the local node is slow (ADR 0098). Pure, and not thread-safe. */
 final class Slowness {
+    // Durations are numbers of samples, and thus seconds.
     private static final int WINDOW = 5;
     private static final int PATIENCE = 5;
     private static final int FACTOR = 3;
     private static final int FIRST_PROBATION = 30;
     private static final int LONGEST_PROBATION = 960;
 
-    /** A new process is often saturated by its own start. */
+    /** The number of initial samples in which saturation is ignored, because starting a process causes load. */
     private static final int WARM_UP = 60;
 
     private static final PlanSettings.Balance BALANCE = PlanSettings.DEFAULT.balance();
@@ -75,7 +76,7 @@ final class Slowness {
             slow = !slow;
             streak = 0;
             if (slow) {
-                // A node may be slow only while it leads.
+                // A node that is slow only as a leader would otherwise regain and lose its groups every minute.
                 boolean relapses = samples - recoveredAt < LONGEST_PROBATION;
                 probation = relapses ? Math.min(LONGEST_PROBATION, 2 * probation) : FIRST_PROBATION;
             } else {
@@ -106,7 +107,7 @@ final class Slowness {
 
     private Optional<String> compare(Delay delay, Pace own, List<Pace> others) {
         boolean saturated = !slow && own.usePercent() >= 100 * BALANCE.scarce();
-        long nanos = delay.of(own) * (slow ? 2 : 1); // A recovery must be clear.
+        long nanos = delay.of(own) * (slow ? 2 : 1); // A node recovers only below half of the threshold.
         List<Pace> known = others.stream().filter(other -> delay.of(other) >= 0).toList();
         List<Pace> faster = known.stream()
                 .filter(other -> !other.slow() && nanos > FACTOR * delay.of(other) + delay.marginNanos)
@@ -115,13 +116,13 @@ final class Slowness {
         if (2 * faster.size() <= known.size() + 1) {
             return Optional.empty();
         }
-        // A load that no other node is seen to bear would saturate the successor too. The planner spreads such a load.
+        // Unless a faster node has a similar load, the next leader might be saturated too. The planner handles that.
         if (saturated && (samples < WARM_UP || faster.stream().noneMatch(other -> 3 * other.load() > 2 * own.load()))) {
             return Optional.empty();
         }
         return Optional.of(String.format(
                 Locale.ROOT,
-                "%s takes %.1f ms, and at most %.1f ms on most other nodes. Check the node's %s",
+                "%s takes %.1f ms, but at most %.1f ms on most other nodes. Check the node's %s",
                 delay.subject,
                 delay.of(own) / 1e6,
                 faster.stream().mapToLong(delay::of).max().orElseThrow() / 1e6,
