@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks.elastic;
 
+import io.elastickv.benchmarks.cluster.ReleaseOption;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.embedded.LoadSpreading;
@@ -150,6 +151,9 @@ public final class ElasticCommand implements Callable<Integer> {
     @Mixin
     private Workspace workspace = new Workspace();
 
+    @Mixin
+    private ReleaseOption release = new ReleaseOption();
+
     private void validate() {
         requireAtLeast(0, "--warm", warm);
         requireAtLeast(1, "--rounds", rounds);
@@ -198,7 +202,13 @@ public final class ElasticCommand implements Callable<Integer> {
                 CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
             Path directory = data.path();
             ElasticSetup setup = new ElasticSetup(
-                    spreading, quota, load, Duration.ofSeconds(warm), window, timeline -> timeline.drawOn(charts));
+                    spreading,
+                    quota,
+                    load,
+                    Duration.ofSeconds(warm),
+                    window,
+                    timeline -> timeline.drawOn(charts),
+                    release.classPath(true));
             long failed = switch (run) {
                 case HOT_SHARD ->
                     new HotShardRun(setup, rate, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))

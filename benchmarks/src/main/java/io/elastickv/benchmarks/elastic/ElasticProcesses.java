@@ -21,7 +21,7 @@ final class ElasticProcesses implements AutoCloseable {
     ElasticProcesses(Path directory, int count, ElasticSetup setup) {
         members = new LocalCluster<>(directory, member -> {
             List<String> command = ChildJvm.command(
-                    JVM_OPTIONS, ChildJvm.CLASS_PATH, ElasticProcesses.class, member.toArgument(), setup.spreading());
+                    JVM_OPTIONS, setup.classPath(), ElasticProcesses.class, member.toArgument(), setup.spreading());
             ChildJvm child = ChildJvm.start("node " + member.name(), command, Redirect.INHERIT);
             setup.quota().add(child.process().pid());
             return child;

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
  * @param warming how long the load runs before the quota applies
  * @param window how long a phase is measured
  * @param plot receives the timelines that the scenario wants to be plotted
+ * @param classPath the class path of the members
  */
 record ElasticSetup(
         LoadSpreading spreading,
@@ -20,7 +21,8 @@ record ElasticSetup(
         int outstanding,
         Duration warming,
         Duration window,
-        Consumer<Timeline> plot) {
+        Consumer<Timeline> plot,
+        String classPath) {
 
     /** The number of keys that receive load at the same time. */
     static final int KEYS = 20_000;

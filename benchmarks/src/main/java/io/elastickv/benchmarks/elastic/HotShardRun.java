@@ -37,6 +37,7 @@ public record HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeco
     private static final long LOAD_POLL_MILLIS = 500;
 
     private static final double GOAL = 1.3;
+    private static final int STEP_SECONDS = 2;
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory, Keys keys) throws InterruptedException {
@@ -74,11 +75,13 @@ public record HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeco
             cpu.print("before");
             System.out.printf(Locale.ROOT, "hottest node before: %.2f of the mean%n", watch.hottest());
             admin.setAutomation(Automation.ALL, TIMEOUT);
-            recorder.mark("automation on");
+            double began = recorder.mark("automation on");
             cpu = new NodeCpu(cluster, loop);
             ElasticWatch reaction = new ElasticWatch(view, loop);
             loop.takeLatencyMicros();
+            long succeeded = loop.succeeded();
             double even = secondsUntilEven(reaction);
+            double during = (loop.succeeded() - succeeded) / reaction.seconds();
             double longestMicros = (double) loop.takeLatencyMicros().getMaxValue();
             cpu.print("during");
             reaction.measure("after", window);
@@ -86,9 +89,16 @@ public record HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeco
             cpu = new NodeCpu(cluster, loop);
             ElasticWatch.Phase settled = reaction.measure("settled", window);
             cpu.print("settled");
-            setup.plot().accept(recorder.finish("All load on one shard of five nodes, " + name + " keys"));
+            Timeline timeline = recorder.finish("All load on one shard of five nodes, " + name + " keys");
+            setup.plot().accept(timeline);
             failed += loop.stopAndCountFailed();
             System.out.printf(Locale.ROOT, "busiest node within %.1f times the mean after %.1f s%n", GOAL, even);
+            System.out.printf(
+                    Locale.ROOT,
+                    "relative to before: throughput until then %.2f, and in each %d s %s%n",
+                    during / before.perSecond(),
+                    STEP_SECONDS,
+                    timeline.ratios(began, STEP_SECONDS, before.perSecond()));
             System.out.printf(
                     Locale.ROOT,
                     "relative to before: settled throughput %.2f, slowest request while rebalancing %.1f (%.0f ms)%n",

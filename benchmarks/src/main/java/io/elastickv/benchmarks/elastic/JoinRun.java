@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalInt;
-import java.util.StringJoiner;
 
 /**
  * Adds a fourth node to three nodes under a uniform load, and measures how soon the throughput rises. Times count from
@@ -93,10 +92,7 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
     }
 
     private static void printRatios(Timeline timeline, double joined, double before, long failed) {
-        StringJoiner steps = new StringJoiner(", ", "[", "]");
-        for (double from = joined; from + STEP_SECONDS <= timeline.seconds(); from += STEP_SECONDS) {
-            steps.add(MarkdownTable.number(timeline.perSecond(from, from + STEP_SECONDS) / before));
-        }
+        String steps = timeline.ratios(joined, STEP_SECONDS, before);
         OptionalInt reached = timeline.secondsUntil(GOAL * before, joined, STEP_SECONDS);
         System.out.printf("join: ratio in each %d s %s%n", STEP_SECONDS, steps);
         System.out.printf(

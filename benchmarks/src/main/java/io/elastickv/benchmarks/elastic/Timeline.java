@@ -1,12 +1,14 @@
 package io.elastickv.benchmarks.elastic;
 
 import io.elastickv.api.OperationInfo;
+import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.samples.Plot;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.StringJoiner;
 
 /**
  * The throughput and the placement operations of one benchmark run. Times are in seconds since {@code start}.
@@ -49,6 +51,15 @@ record Timeline(
             }
         }
         return OptionalInt.empty();
+    }
+
+    /** Lists the throughput in each period of {@code width} seconds, relative to {@code baseline}. */
+    String ratios(double first, int width, double baseline) {
+        StringJoiner steps = new StringJoiner(", ", "[", "]");
+        for (double from = first; from + width <= seconds(); from += width) {
+            steps.add(MarkdownTable.number(perSecond(from, from + width) / baseline));
+        }
+        return steps.toString();
     }
 
     /** Interpolates between the two adjacent samples, because a busy machine takes samples late. */
