@@ -55,6 +55,19 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-replicas</artifactId>
+            <version>${project.version}</version>
+            <type>test-jar</type>
+            <scope>test</scope>
+            <exclusions>
+                <exclusion>
+                    <groupId>*</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded-test-support</artifactId>
             <type>test-jar</type>
             <scope>test</scope>

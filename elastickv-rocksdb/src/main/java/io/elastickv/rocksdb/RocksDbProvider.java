@@ -44,6 +44,11 @@ public final class RocksDbProvider implements DiskStorage.Provider {
     }
 
     @Override
+    public void verify(CheckpointInput in, Path attachment) throws IOException {
+        RocksLoader.verify(in, attachment);
+    }
+
+    @Override
     public void readEntries(CheckpointInput in, Path attachment, StoreLoader.FileLoader target) throws IOException {
         RocksLoader.readEntries(in, attachment, target);
     }

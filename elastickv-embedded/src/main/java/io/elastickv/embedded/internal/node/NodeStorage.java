@@ -94,7 +94,7 @@ public final class NodeStorage implements AutoCloseable {
         this.diagnostics = channel instanceof ClusterChannel real ? new RaftDiagnostics(self, real) : null;
         this.memory = NodeStores.guard(config, config.storage().memoryLimit());
         this.splitOffs = new SplitOffs(router::learn);
-        this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
+        this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts, context.peers(), router::isActive);
         this.reservations =
                 new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, environment::nanoTime);
         reservations.register(channel.rpc(), threads::control);

@@ -149,6 +149,16 @@ public record Image(Path directory, NavigableMap<String, Long> files, long check
         return found;
     }
 
+    /** Compares the checksums of all blocks of the table files, without changing the image. */
+    public void verify() {
+        try (Tuning tuning = new Tuning(8 << 20, DiskSpace.of(directory));
+                RocksDB db = RocksDB.openReadOnly(tuning.database.setCreateIfMissing(false), directory.toString())) {
+            db.verifyChecksum();
+        } catch (RocksDBException e) {
+            throw Database.translate(e, true);
+        }
+    }
+
     /** Receives a cursor. */
     public interface Scan {
         void read(Cursor cursor) throws IOException;

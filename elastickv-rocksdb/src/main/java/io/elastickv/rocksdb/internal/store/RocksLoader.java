@@ -44,6 +44,17 @@ public final class RocksLoader implements StoreLoader {
         in.skipRest(); // The other store computes its own counters.
     }
 
+    /** Implements {@link DiskStorage.Provider#verify}. */
+    public static void verify(CheckpointInput in, Path attachment) throws IOException {
+        readFormat(in);
+        readSlots(in);
+        try {
+            Image.read(in, attachment).verify();
+        } catch (CorruptStoreException e) {
+            throw in.damaged(String.valueOf(e.getMessage()));
+        }
+    }
+
     private static int readFormat(CheckpointInput in) throws IOException {
         int format = in.getByte();
         if (format != DiskFormat.FIRST && format != DiskFormat.SECOND) {

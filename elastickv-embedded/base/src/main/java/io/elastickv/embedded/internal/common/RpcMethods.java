@@ -125,6 +125,9 @@ public final class RpcMethods {
     /** Ends a snapshot transfer and releases the checkpoint. */
     public static final int SNAPSHOT_CLOSE = 34;
 
+    /** Tells a leader how far a snapshot transfer from another replica has got. */
+    public static final int SNAPSHOT_PROGRESS = 35;
+
     /** Prepares a shard's leader for an export. */
     public static final int BACKUP_PREPARE = 40;
 

@@ -146,6 +146,10 @@ public enum ClusterFeature {
 
     /** Idle nodes ping only their neighbors, and send an unchanged status in turns. */
     RESTING_LINKS(6),
+
+    /** Snapshots that a follower sends instead of the leader, or that consist of a database's files. */
+    DIRECT_SNAPSHOTS(6),
+
     /** Configurations that wait for the meeting place, and the rebuilding of single groups. */
     GROUP_RECOVERY(6);
 

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotRooms;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotSenders;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.node.replica.NodeParts;
 import io.elastickv.embedded.internal.node.replica.ShardRecovery;
@@ -91,7 +92,8 @@ final class ReplicaLayer {
                         Rpc.call(process, simulation.node(peer), method, payload, timeout, callback),
                 process::after,
                 process::nanos,
-                SnapshotRooms.everyOtherTimeFull());
+                SnapshotRooms.everyOtherTimeFull(),
+                () -> false);
         pace = new DutyCycle(process::nanos, unused -> {});
         checkpointer = new Checkpointer(
                 log,
@@ -108,6 +110,7 @@ final class ReplicaLayer {
                     Replica replica = process.replicas.get(group);
                     return replica == null ? null : replica.checkpoints;
                 },
+                SnapshotSenders.LEADER,
                 checkpointer::request,
                 process::background,
                 process::after,

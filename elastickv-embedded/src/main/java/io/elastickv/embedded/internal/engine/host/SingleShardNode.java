@@ -98,8 +98,8 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             undo.accept(local.directory());
             NodeStores stores = NodeStores.open(config, local.directory().path(), router::isActive);
             undo.accept(stores);
-            ReplicaContext replica =
-                    new ReplicaContext(config, stores, engine.name(), local, loop, rpc, threads, route);
+            ReplicaContext replica = new ReplicaContext(
+                    config, stores, engine.name(), local, loop, rpc, threads, route, router::isActive);
             this.storage = new GroupStorage(local, memory, replica);
             undo.accept(storage.shard);
             new LeaderRequests(self, storage.raft, roster, router.fullNodes()).register(rpc);

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotSenders;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
@@ -51,7 +52,9 @@ public final class HostedShard implements LocalShard, AutoCloseable {
                 context.rpc(),
                 threads,
                 () -> List.of(replica()),
-                group -> group == GROUP_ID ? checkpoints() : null);
+                group -> group == GROUP_ID ? checkpoints() : null,
+                SnapshotSenders.LEADER,
+                context.isActive());
         this.checkpoints = service.of(GROUP_ID, machine, directory);
         this.checkpointer = service.checkpointer();
         this.replica = new HostedReplica(context, machine, recovery, checkpoints, () -> checkpointer.request(GROUP_ID));

@@ -6,7 +6,9 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.Rpc;
+import java.util.function.Predicate;
 
 /**
  * The components of a node that the node's replica uses. The node owns these components and closes them.
@@ -21,4 +23,5 @@ public record ReplicaContext(
         EventLoop loop,
         Rpc rpc,
         NodeThreads threads,
-        GroupListener listener) {}
+        GroupListener listener,
+        Predicate<ClusterFeature> isActive) {}

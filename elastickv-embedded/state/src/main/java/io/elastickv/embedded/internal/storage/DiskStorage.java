@@ -28,6 +28,9 @@ public interface DiskStorage extends AutoCloseable {
 
         /** Passes the entries of a database in a checkpoint to the loader of another kind of store. */
         void readEntries(CheckpointInput in, Path attachment, StoreLoader.FileLoader target) throws IOException;
+
+        /** Compares all checksums of a database in a checkpoint, without changing the database. */
+        void verify(CheckpointInput in, Path attachment) throws IOException;
     }
 
     /**

@@ -7,12 +7,14 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +43,9 @@ public final class CheckpointService {
             Rpc rpc,
             NodeThreads threads,
             Supplier<? extends Collection<? extends CheckpointedReplica>> replicas,
-            IntFunction<@Nullable ShardCheckpoints> filesOf) {
+            IntFunction<@Nullable ShardCheckpoints> filesOf,
+            SnapshotSenders senders,
+            Predicate<ClusterFeature> isActive) {
         this.storage = config.storage();
         this.threads = threads;
         this.environment = config.environment();
@@ -50,7 +54,8 @@ public final class CheckpointService {
                 rpc::call,
                 threads::after,
                 environment::nanoTime,
-                environment.adapt(SnapshotMemory.class, SnapshotMemory.of(config)));
+                environment.adapt(SnapshotMemory.class, SnapshotMemory.of(config)),
+                () -> isActive.test(ClusterFeature.DIRECT_SNAPSHOTS));
         this.checkpointer = new Checkpointer(
                 log,
                 replicas,
@@ -68,6 +73,7 @@ public final class CheckpointService {
         }
         this.server = new SnapshotServer(
                 filesOf,
+                senders,
                 checkpointer::request,
                 threads.serving(),
                 threads::after,

@@ -15,6 +15,7 @@ final class FetchedSnapshot implements Incoming {
 
     private final ShardCheckpoints replica;
     private final CheckpointManifest manifest;
+    private final long bytes;
     private final boolean fitsBeside;
     private final Runnable onClosed;
 
@@ -31,9 +32,11 @@ final class FetchedSnapshot implements Incoming {
      * @param onClosed runs once, when the snapshot has been installed or dropped. Until then, the transfer counts as
      *     running and keeps its memory reservation.
      */
-    FetchedSnapshot(ShardCheckpoints replica, CheckpointManifest manifest, boolean fitsBeside, Runnable onClosed) {
+    FetchedSnapshot(
+            ShardCheckpoints replica, CheckpointManifest manifest, long bytes, boolean fitsBeside, Runnable onClosed) {
         this.replica = replica;
         this.manifest = manifest;
+        this.bytes = bytes;
         this.fitsBeside = fitsBeside;
         this.onClosed = onClosed;
     }
@@ -62,6 +65,7 @@ final class FetchedSnapshot implements Incoming {
                 checkOpen();
                 keep(replica.machine.load(replica.directory(), manifest));
             } catch (IOException | RuntimeException | Error e) {
+                replica.fallBack();
                 callback.failed(e);
                 return;
             }
@@ -89,7 +93,7 @@ final class FetchedSnapshot implements Incoming {
             throw new IllegalStateException("the snapshot has not been loaded");
         }
         replica.machine.install(loaded, replica::later);
-        replica.installed(manifest);
+        replica.installed(manifest, bytes);
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,6 +48,12 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     /** The approximate size of an entry's lengths, version and expiry time in a checkpoint. */
     static final long ENTRY_OVERHEAD_BYTES = 12;
 
+    /** A database's files may exceed its entries by this factor and the sizes below, and still be worth sending. */
+    private static final int MAX_FILES_FACTOR = 3;
+
+    private static final long ROW_OVERHEAD_BYTES = 100;
+    private static final long SMALL_FILES_BYTES = 16 << 20;
+
     final int group;
     final ShardStateMachine machine;
     private final CheckpointDirectory directory;
@@ -58,6 +65,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private final LongSupplier nanos;
     private final StateReaders readers;
     private final SnapshotExports exports;
+    private final AtomicBoolean fallback = new AtomicBoolean();
 
     private volatile boolean sound;
     private volatile boolean lastWriteFailed;
@@ -311,6 +319,15 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         fetch = fetcher.fetch(this, node, leastIndex, callback);
     }
 
+    /** Makes the next fetch ask for the leader's entries, and not for a follower's snapshot or a database's files. */
+    void fallBack() {
+        fallback.set(true);
+    }
+
+    boolean takeFallback() {
+        return fallback.getAndSet(false);
+    }
+
     DataSize footprint() {
         if (isOnDisk()) {
             return DataSize.NONE; // Discarding the state would free nothing, because the checkpoints share its files.
@@ -328,9 +345,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         }
     }
 
-    void installed(CheckpointManifest manifest) {
+    void installed(CheckpointManifest manifest, long bytes) {
         markSound();
-        figures.installed(manifest.totalBytes());
+        figures.installed(bytes);
         later(() -> deleteUnusableBefore(manifest.index()));
     }
 
@@ -352,7 +369,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      * the newest checkpoint.
      */
     @Nullable
-    Hold hold(String node, long leastIndex, long haveIndex) {
+    Hold hold(String node, long leastIndex, long haveIndex, boolean takesFiles) {
         List<CheckpointManifest> manifests = directory.manifests();
         for (CheckpointManifest manifest : manifests) {
             if (manifest.index() == haveIndex && haveIndex >= leastIndex && !manifest.hasDatabase()) {
@@ -365,9 +382,32 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         if (manifests.isEmpty() || manifests.get(0).index() < leastIndex) {
             return null;
         }
-        return manifests.get(0).hasDatabase()
-                ? exports.hold(node, manifests.get(0), leastIndex)
-                : tryHold(manifests.get(0));
+        CheckpointManifest newest = manifests.get(0);
+        if (!newest.hasDatabase()) {
+            return tryHold(newest);
+        }
+        Hold files = takesFiles && !exports.has(node) ? tryHold(newest) : null;
+        if (files != null) {
+            // After a split or a large deletion, the files consist mostly of rows that await a compaction.
+            if (files.totalBytes()
+                    <= MAX_FILES_FACTOR * liveBytes() + ROW_OVERHEAD_BYTES * newest.keys() + SMALL_FILES_BYTES) {
+                return files;
+            }
+            files.close();
+        }
+        return exports.hold(node, newest, leastIndex);
+    }
+
+    /** Deletes the files that only a finished transfer has kept, because an idle replica may write no checkpoint. */
+    void deleteReleasedFiles() {
+        Runnable deletion = () -> {
+            try {
+                directory.retain(Integer.MAX_VALUE);
+            } catch (IOException e) {
+                LOG.debug("{}: unused files stay until the next checkpoint", GroupName.of(group), e);
+            }
+        };
+        Tasks.tryExecute(background, deletion, "the replica is closing");
     }
 
     /** Returns whether a snapshot is being prepared, which {@link #hold} will return later. */
@@ -375,10 +415,11 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         return exports.isPreparing(node);
     }
 
-    private @Nullable Hold tryHold(CheckpointManifest manifest) {
+    @Nullable
+    Hold tryHold(CheckpointManifest manifest) {
         try {
-            return directory.hold(manifest);
-        } catch (IllegalStateException e) {
+            return directory.holdWithDatabases(manifest);
+        } catch (IOException | IllegalStateException e) {
             LOG.debug("{}: a checkpoint was deleted before it could be retained for a reader", GroupName.of(group), e);
             return null;
         }

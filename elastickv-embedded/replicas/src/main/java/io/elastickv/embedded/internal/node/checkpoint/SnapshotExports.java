@@ -47,6 +47,11 @@ final class SnapshotExports {
         return null;
     }
 
+    synchronized boolean has(String node) {
+        SnapshotExport export = exports.get(node);
+        return export != null && !export.isClosed();
+    }
+
     synchronized boolean isPreparing(String node) {
         SnapshotExport export = exports.get(node);
         return export != null && export.isPreparing();

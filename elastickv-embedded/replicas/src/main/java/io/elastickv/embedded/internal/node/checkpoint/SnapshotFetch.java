@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.FetchCallback;
+import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
@@ -12,6 +13,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint.Piece;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -37,6 +39,10 @@ final class SnapshotFetch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetch.class);
     private static final int WINDOW_CHUNKS = 4;
+
+    /** Table files cost almost no processor time, so the round trips between busy nodes limit their transfer. */
+    private static final int DATABASE_WINDOW_CHUNKS = 8;
+
     private static final long OPEN_TIMEOUT_NANOS = 5_000_000_000L;
     private static final long READ_TIMEOUT_NANOS = 10_000_000_000L;
     private static final long CLOSE_TIMEOUT_NANOS = 1_000_000_000L;
@@ -49,10 +55,12 @@ final class SnapshotFetch {
     private final int group;
     private final ShardCheckpoints replica;
     private final long startedNanos;
+    private final FetchSource source;
+
+    /** Whether the snapshot may come from a follower, and as the files of a database. */
+    private final boolean direct;
 
     // All of the following fields are guarded by this.
-    private String source;
-    private @Nullable String alternative;
     private long leastIndex;
     private @Nullable FetchCallback callback;
     private @Nullable StagedCheckpoint staged;
@@ -68,9 +76,10 @@ final class SnapshotFetch {
     private boolean begun;
 
     SnapshotFetch(
-            SnapshotFetcher host, ShardCheckpoints replica, String source, long leastIndex, FetchCallback callback) {
+            SnapshotFetcher host, ShardCheckpoints replica, String leader, long leastIndex, FetchCallback callback) {
         this.host = host;
-        this.source = source;
+        this.direct = !replica.takeFallback() && host.direct.getAsBoolean();
+        this.source = new FetchSource(host, leader, direct, direct && replica.isOnDisk());
         this.group = replica.group;
         this.leastIndex = leastIndex;
         this.replica = replica;
@@ -109,10 +118,10 @@ final class SnapshotFetch {
             if (old == null || (coming != null && coming.manifest().index() < newLeastIndex)) {
                 return false;
             }
+            source.leaderIs(node);
             if (coming == null) {
-                source = node;
+                source.returnToLeader();
             }
-            alternative = node;
             leastIndex = newLeastIndex;
             callback = newCallback;
         }
@@ -136,12 +145,12 @@ final class SnapshotFetch {
                 return;
             }
             number = ++opening;
-            node = source;
+            node = source.node();
             StagedCheckpoint part = staged;
-            request = new SnapshotProtocol.Open(
+            request = source.nextRequest(
                     group, leastIndex, part == null ? -1 : part.manifest().index());
         }
-        RpcCallback answered = answerFrom(node, number, bytes -> opened(number, ByteBuffer.wrap(bytes)));
+        RpcCallback answered = answerFrom(node, number, bytes -> opened(number, node, bytes));
         host.calls.call(node, RpcMethods.SNAPSHOT_OPEN, request.encode(), OPEN_TIMEOUT_NANOS, answered);
     }
 
@@ -152,25 +161,37 @@ final class SnapshotFetch {
                 failure -> reopen(number, "node " + node + " cannot be reached (" + failure + ")"));
     }
 
-    private void opened(int number, ByteBuffer answer) {
-        byte status = answer.hasRemaining() ? answer.get() : SnapshotProtocol.FAILED;
-        if (status == SnapshotProtocol.LATER) {
-            host.timer.after(LATER_NANOS, this::open);
-            synchronized (this) {
-                if (answer.hasRemaining()) {
-                    progressNanos = host.nanos.getAsLong();
+    private void opened(int number, String node, byte[] answer) {
+        switch (answer.length > 0 ? answer[0] : SnapshotProtocol.FAILED) {
+            case SnapshotProtocol.OK, SnapshotProtocol.FILES -> background(() -> stage(number, answer));
+            case SnapshotProtocol.LATER -> awaitCheckpoint(answer.length > 1);
+            case SnapshotProtocol.ELSEWHERE -> {
+                synchronized (this) {
+                    if (node.equals(source.node())) { // Ignore the choice of a former leader.
+                        source.referTo(new String(answer, 1, answer.length - 1, StandardCharsets.UTF_8));
+                    }
                 }
-                if (host.nanos.getAsLong() - progressNanos < ABORT_NANOS) {
-                    return;
-                }
+                open();
             }
+            default -> reopen(number, "the source node has no such replica");
+        }
+    }
+
+    private void awaitCheckpoint(boolean exporting) {
+        boolean overdue;
+        long index;
+        synchronized (this) {
+            index = leastIndex;
+            overdue = host.nanos.getAsLong() - progressNanos >= ABORT_NANOS;
+            if (exporting || (overdue && source.returnToLeader())) {
+                progressNanos = host.nanos.getAsLong();
+                overdue = false;
+            }
+        }
+        source.report(new SnapshotProtocol.Progress(group, index, 0, 0));
+        host.timer.after(LATER_NANOS, this::open);
+        if (overdue) {
             end(null, new IOException("the source node did not write a checkpoint in time"));
-        } else if (status != SnapshotProtocol.OK || answer.remaining() < Long.BYTES) {
-            reopen(number, "the source node has no such replica");
-        } else {
-            long newLease = answer.getLong();
-            byte[] manifest = ByteReader.from(answer).getRest();
-            background(() -> stage(number, newLease, manifest));
         }
     }
 
@@ -184,8 +205,8 @@ final class SnapshotFetch {
     }
 
     /**
-     * Opens the checkpoint again after a short delay, on the new leader if the leader has changed. Aborts the transfer
-     * if it has made no progress for too long.
+     * Opens the checkpoint again after a short delay, on the current leader unless a follower may resume. Aborts the
+     * transfer if it has made no progress for too long.
      */
     private void reopen(int number, String problem) {
         boolean abort;
@@ -194,9 +215,9 @@ final class SnapshotFetch {
                 return;
             }
             opening++; // Ignore the replies that are still in flight.
-            if (alternative != null) {
-                source = alternative;
-                alternative = null;
+            boolean resumes = staged != null && source.mayResume(host.nanos.getAsLong() - progressNanos);
+            if (!resumes && source.returnToLeader()) {
+                progressNanos = host.nanos.getAsLong();
             }
             abort = host.nanos.getAsLong() - progressNanos >= ABORT_NANOS;
         }
@@ -209,9 +230,10 @@ final class SnapshotFetch {
     }
 
     /** Prepares the local files for the given manifest and starts reading. Runs on a background thread. */
-    private void stage(int number, long newLease, byte[] manifest) {
+    private void stage(int number, byte[] answer) {
         try {
-            StagedCheckpoint coming = replica.directory().stage(manifest);
+            SnapshotProtocol.Opened opened = SnapshotProtocol.Opened.decode(answer);
+            StagedCheckpoint coming = replica.directory().stage(opened.manifest(), opened.attached());
             CheckpointManifest what = coming.manifest();
             StagedCheckpoint earlier;
             synchronized (this) {
@@ -225,19 +247,20 @@ final class SnapshotFetch {
                 }
                 earlier = staged;
                 staged = coming;
-                lease = newLease;
+                lease = opened.lease();
                 last = null;
                 inFlight = 0;
                 incomplete = false;
                 progressNanos = host.nanos.getAsLong();
-                host.memory.reserveGrowth(this, footprint(what), replica::footprint);
+                DataSize size = what.hasDatabase() ? new DataSize(0, coming.totalBytes(), 0) : footprint(what);
+                host.memory.reserveGrowth(this, size, replica::footprint);
             }
             if (earlier != null && earlier != coming) {
                 earlier.abandon();
             }
             ask(number);
         } catch (IOException | RuntimeException e) {
-            end(null, e);
+            reject(e);
         }
     }
 
@@ -265,7 +288,8 @@ final class SnapshotFetch {
                 return;
             }
             Piece next;
-            while (inFlight < WINDOW_CHUNKS && (next = coming.nextMissing(last)) != null) {
+            int window = coming.manifest().hasDatabase() ? DATABASE_WINDOW_CHUNKS : WINDOW_CHUNKS;
+            while (inFlight < window && (next = coming.nextMissing(last)) != null) {
                 last = next;
                 inFlight++;
                 pieces.add(next);
@@ -274,7 +298,7 @@ final class SnapshotFetch {
                 complete = !incomplete;
                 incomplete = true; // Ensures that only one thread completes the transfer.
             }
-            node = source;
+            node = source.node();
             from = lease;
         }
         for (Piece piece : pieces) {
@@ -308,9 +332,16 @@ final class SnapshotFetch {
         try {
             coming.write(piece.file(), piece.offset(), ByteBuffer.wrap(bytes, 1, piece.length()));
         } catch (IOException | RuntimeException e) {
-            end(null, e); // For example, the disk is full. The received chunks are deleted.
+            synchronized (this) {
+                if (number != opening) {
+                    return; // Another source's snapshot may have replaced this one.
+                }
+            }
+            reject(e); // For example, the disk is full. The received chunks are deleted.
             return;
         }
+        source.report(new SnapshotProtocol.Progress(
+                group, coming.manifest().index(), coming.receivedBytes(), coming.totalBytes()));
         synchronized (this) {
             if (number != opening) {
                 return;
@@ -329,18 +360,23 @@ final class SnapshotFetch {
         String node;
         synchronized (this) {
             coming = staged;
-            node = source;
+            node = source.node();
             if (callback == null || number != opening || coming == null) {
                 return;
             }
         }
         try {
             long receivedNanos = host.nanos.getAsLong();
+            boolean database = coming.manifest().hasDatabase();
+            if (database) {
+                closeLease(node, false); // The source then allows as much time as the verification may need.
+            }
             CheckpointManifest manifest;
             try {
-                manifest = coming.commit();
+                manifest =
+                        coming.commit((in, attachment) -> DiskStorage.provider().verify(in, attachment));
             } catch (CheckpointDamagedException e) {
-                if (++damaged >= MOST_DAMAGED) {
+                if (database || ++damaged >= MOST_DAMAGED) {
                     closeLease(node, true);
                     throw e;
                 }
@@ -358,10 +394,12 @@ final class SnapshotFetch {
             synchronized (this) {
                 staged = null; // The files have become a checkpoint and must not be deleted.
             }
-            closeLease(node, false);
+            if (!database) {
+                closeLease(node, false);
+            }
             long committedNanos = host.nanos.getAsLong();
             double seconds = Math.max(1e-6, (receivedNanos - startedNanos) / 1e9);
-            double megabytes = manifest.totalBytes() / 1e6;
+            double megabytes = coming.totalBytes() / 1e6;
             LOG.debug(
                     "{}: fetched the state as of entry {} from {}: {} MB in {} s, {} MB/s; checked in {} ms",
                     GroupName.of(group),
@@ -371,10 +409,20 @@ final class SnapshotFetch {
                     String.format("%.2f", seconds),
                     String.format("%.1f", megabytes / seconds),
                     (committedNanos - receivedNanos) / 1_000_000);
-            end(manifest, null);
+            end(new Received(manifest, coming.totalBytes()), null);
         } catch (IOException | RuntimeException | Error e) {
-            end(null, e);
+            reject(e);
         }
+    }
+
+    /** Ends a transfer whose snapshot is unusable. The leader's entries may be intact, or take less space. */
+    private void reject(Throwable cause) {
+        synchronized (this) {
+            if (direct && callback != null) {
+                replica.fallBack();
+            }
+        }
+        end(null, cause);
     }
 
     private void closeLease(String node, boolean cameDamaged) {
@@ -388,7 +436,9 @@ final class SnapshotFetch {
         host.calls.call(node, RpcMethods.SNAPSHOT_CLOSE, request, CLOSE_TIMEOUT_NANOS, RpcCallback.IGNORED);
     }
 
-    private void end(@Nullable CheckpointManifest fetched, @Nullable Throwable cause) {
+    private record Received(CheckpointManifest manifest, long bytes) {}
+
+    private void end(@Nullable Received fetched, @Nullable Throwable cause) {
         FetchCallback told;
         StagedCheckpoint rest;
         boolean counted;
@@ -409,8 +459,11 @@ final class SnapshotFetch {
             return;
         }
         if (fetched != null) {
-            boolean fitsBeside = host.memory.reserveSecondCopy(this, footprint(fetched));
-            told.fetched(new FetchedSnapshot(replica, fetched, fitsBeside, () -> host.ended(this)));
+            CheckpointManifest manifest = fetched.manifest();
+            // Opening a database only links to the received files.
+            boolean linked = manifest.hasDatabase() && replica.isOnDisk();
+            boolean fitsBeside = host.memory.reserveSecondCopy(this, linked ? DataSize.NONE : footprint(manifest));
+            told.fetched(new FetchedSnapshot(replica, manifest, fetched.bytes(), fitsBeside, () -> host.ended(this)));
         } else {
             told.failed(cause == null ? new IOException("the snapshot transfer failed for an unknown reason") : cause);
         }

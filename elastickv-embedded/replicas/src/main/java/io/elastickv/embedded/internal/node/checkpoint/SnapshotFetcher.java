@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.FetchCallback;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.util.ArrayDeque;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** Fetches snapshots from other nodes and limits the number of concurrent transfers. Thread-safe. */
@@ -26,11 +27,19 @@ public final class SnapshotFetcher {
     final Timer timer;
     final LongSupplier nanos;
     final SnapshotMemory memory;
+    final BooleanSupplier direct;
     private final ArrayDeque<SnapshotFetch> waiting = new ArrayDeque<>();
     private int running;
 
-    /** Creates a fetcher. {@code nanos} is the monotonic clock. */
-    public SnapshotFetcher(Calls calls, Timer timer, LongSupplier nanos, SnapshotMemory memory) {
+    /**
+     * Creates a fetcher.
+     *
+     * @param nanos the monotonic clock
+     * @param direct returns whether snapshots may come from followers, and as the files of a database
+     */
+    public SnapshotFetcher(
+            Calls calls, Timer timer, LongSupplier nanos, SnapshotMemory memory, BooleanSupplier direct) {
+        this.direct = direct;
         this.memory = memory;
         this.calls = calls;
         this.timer = timer;

@@ -11,7 +11,9 @@ import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,6 +43,7 @@ public final class SnapshotServer {
             long id, int group, String reader, ShardCheckpoints checkpoints, Hold hold, AtomicLong endNanos) {}
 
     private final IntFunction<@Nullable ShardCheckpoints> shards;
+    private final SnapshotSenders senders;
     private final IntConsumer wanted;
     private final Executor readers;
     private final Timer timer;
@@ -61,6 +64,7 @@ public final class SnapshotServer {
      */
     public SnapshotServer(
             IntFunction<@Nullable ShardCheckpoints> shards,
+            SnapshotSenders senders,
             IntConsumer wanted,
             Executor readers,
             Timer timer,
@@ -68,6 +72,7 @@ public final class SnapshotServer {
             long bytesPerSecond,
             CheckpointMetrics figures) {
         this.shards = shards;
+        this.senders = senders;
         this.wanted = wanted;
         this.readers = readers;
         this.timer = timer;
@@ -85,6 +90,7 @@ public final class SnapshotServer {
         handlers.accept(RpcMethods.SNAPSHOT_OPEN, this::open);
         handlers.accept(RpcMethods.SNAPSHOT_READ, this::read);
         handlers.accept(RpcMethods.SNAPSHOT_CLOSE, this::close);
+        handlers.accept(RpcMethods.SNAPSHOT_PROGRESS, this::progress);
     }
 
     /** Ends the snapshot leases that have expired. Must be called about once a second. */
@@ -99,30 +105,87 @@ public final class SnapshotServer {
 
     private void end(Lease lease) {
         if (leases.remove(lease.id) != null) {
-            lease.hold.close();
+            release(lease);
             lease.checkpoints.readers().ends(lease.id);
+        }
+    }
+
+    private static void release(Lease lease) {
+        lease.hold.close();
+        if (lease.hold.manifest().hasDatabase()) {
+            lease.checkpoints.deleteReleasedFiles();
         }
     }
 
     private void open(String from, ByteBuffer payload, Responder responder) {
         SnapshotProtocol.Open open = SnapshotProtocol.Open.decode(payload);
         String reader = open.haveIndex() == SnapshotProtocol.Open.FOR_BASE ? StateReaders.baseReaderOn(from) : from;
-        run(() -> answerOpen(reader, open, responder));
+        Runnable answer = () -> run(() -> answerOpen(reader, open, responder));
+        if (open.mayRefer()) {
+            senders.choose(
+                    open.group(),
+                    from,
+                    open.leastIndex(),
+                    chosen -> chosen.ifPresentOrElse(member -> refer(from, open, member, responder), answer));
+        } else {
+            answer.run();
+        }
+    }
+
+    private void refer(String reader, SnapshotProtocol.Open open, String member, Responder responder) {
+        recordProgress(reader, new SnapshotProtocol.Progress(open.group(), open.leastIndex(), 0, 0));
+        responder.reply(new byte[] {SnapshotProtocol.ELSEWHERE}, member.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private void progress(String from, ByteBuffer payload, Responder responder) {
+        recordProgress(from, SnapshotProtocol.Progress.decode(payload));
+        responder.reply(new byte[0]);
+    }
+
+    private void recordProgress(String reader, SnapshotProtocol.Progress progress) {
+        ShardCheckpoints checkpoints = shards.apply(progress.group());
+        if (checkpoints != null) {
+            checkpoints.readers().fetchesElsewhere(reader, progress);
+        }
+    }
+
+    /** Prefers the database that the reader has partly fetched, which only the reader's lease may have kept. */
+    private @Nullable Hold hold(String reader, SnapshotProtocol.Open open, ShardCheckpoints checkpoints) {
+        if (open.takesFiles() && open.haveIndex() >= open.leastIndex()) {
+            for (Lease earlier : leases.values()) {
+                CheckpointManifest begun = earlier.hold.manifest();
+                boolean resumes = earlier.checkpoints.equals(checkpoints)
+                        && earlier.reader.equals(reader)
+                        && begun.hasDatabase()
+                        && begun.index() == open.haveIndex();
+                Hold again = resumes ? checkpoints.tryHold(begun) : null;
+                if (again != null) {
+                    return again;
+                }
+            }
+        }
+        return checkpoints.hold(reader, open.leastIndex(), open.haveIndex(), open.takesFiles());
     }
 
     private void answerOpen(String from, SnapshotProtocol.Open open, Responder responder) {
         ShardCheckpoints checkpoints = shards.apply(open.group());
-        if (checkpoints == null) {
+        boolean referred = !open.member().isEmpty();
+        // A replica that was removed or rebuilt since the leader's choice has another member ID.
+        if (checkpoints == null || (referred && !senders.isLocal(open.group(), open.member()))) {
             reply(responder, SnapshotProtocol.GONE);
             return;
         }
-        Hold hold = checkpoints.hold(from, open.leastIndex(), open.haveIndex());
+        Hold hold = hold(from, open, checkpoints);
         if (hold == null) {
             checkpoints.readers().waits(from);
             if (checkpoints.isExporting(from)) {
                 responder.reply(new byte[] {SnapshotProtocol.LATER, SnapshotProtocol.OK});
+            } else if (referred && checkpoints.lastWriteFailed()) {
+                reply(responder, SnapshotProtocol.FAILED);
             } else {
-                wanted.accept(open.group());
+                if (!referred || checkpoints.machine.appliedIndex() >= open.leastIndex()) {
+                    wanted.accept(open.group());
+                }
                 reply(responder, SnapshotProtocol.LATER);
             }
             return;
@@ -135,7 +198,7 @@ public final class SnapshotServer {
         CheckpointManifest manifest = hold.manifest();
         AtomicLong endNanos = new AtomicLong(nanos.getAsLong() + IDLE_NANOS);
         Lease lease = new Lease(nextLease.incrementAndGet(), open.group(), from, checkpoints, hold, endNanos);
-        checkpoints.readers().begins(lease.id, from, manifest.index(), manifest.totalBytes());
+        checkpoints.readers().begins(lease.id, from, manifest.index(), hold.totalBytes());
         leases.put(lease.id, lease);
         if (manifest.index() != open.haveIndex()) {
             figures.serving();
@@ -144,13 +207,9 @@ public final class SnapshotServer {
                     GroupName.of(open.group()),
                     from,
                     manifest.index(),
-                    manifest.totalBytes());
+                    hold.totalBytes());
         }
-        byte[] head = ByteBuffer.allocate(9)
-                .put(SnapshotProtocol.OK)
-                .putLong(lease.id)
-                .array();
-        responder.reply(head, manifest.encode());
+        responder.reply(new SnapshotProtocol.Opened(lease.id, hold.attached(), manifest.encode()).encode());
     }
 
     private void read(String from, ByteBuffer payload, Responder responder) {
@@ -185,6 +244,9 @@ public final class SnapshotServer {
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("{}: a checkpoint cannot be read for node {}", GroupName.of(lease.group), lease.reader, e);
+            if (lease.hold.manifest().hasDatabase() && leases.containsKey(lease.id)) {
+                verify(lease);
+            }
             reply(responder, SnapshotProtocol.FAILED);
             return;
         }
@@ -201,12 +263,11 @@ public final class SnapshotServer {
         } else if (lease != null && !StateReaders.needsLog(lease.reader)) {
             end(lease);
         } else if (lease != null) {
-            lease.hold.close();
+            release(lease);
             lease.checkpoints.readers().loads(lease.id);
             // Retain the log while the receiving node loads the snapshot, because that node then needs the log entries
             // that follow the snapshot.
-            lease.endNanos.set(nanos.getAsLong()
-                    + StateReaders.allowanceNanos(lease.hold.manifest().totalBytes()));
+            lease.endNanos.set(nanos.getAsLong() + StateReaders.allowanceNanos(lease.hold.totalBytes()));
         }
         responder.reply(new byte[0]);
     }
@@ -217,7 +278,13 @@ public final class SnapshotServer {
      */
     private void verify(Lease lease) {
         try {
-            lease.hold.verify();
+            if (lease.hold.manifest().hasDatabase()) {
+                // An export reads all entries, and corrupt data then makes the replica repair itself.
+                Optional.ofNullable(lease.checkpoints.hold(lease.reader, 0, -1, false))
+                        .ifPresent(Hold::close);
+            } else {
+                lease.hold.verify();
+            }
         } catch (IOException e) {
             LOG.error(
                     "{}: a local checkpoint is damaged, so a new checkpoint is written; check the disk: {}",

@@ -48,10 +48,20 @@ public final class StateReaders {
 
     private record Waiting(long sinceNanos, long lastNanos) {}
 
+    /** A node's latest report, with the times at which the node sent that report first and last. */
+    private record Reported(SnapshotProtocol.Progress progress, long sinceNanos, long lastNanos) {
+        boolean hasExpired(long now) {
+            return now - lastNanos >= allowanceNanos(progress.isComplete() ? progress.totalBytes() : 0);
+        }
+    }
+
     private final LongSupplier nanos;
     private final Map<Long, Reader> readers = new ConcurrentHashMap<>();
     /** The nodes that are waiting for a checkpoint to be written, by name. */
     private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
+
+    /** The nodes that fetch from another replica, and will continue with this leader's log. */
+    private final Map<String, Reported> elsewhere = new ConcurrentHashMap<>();
 
     StateReaders(LongSupplier nanos) {
         this.nanos = nanos;
@@ -76,6 +86,7 @@ public final class StateReaders {
 
     /** Records that the node is waiting for a checkpoint to be written. The node repeats its request periodically. */
     void waits(String node) {
+        elsewhere.remove(node);
         long now = nanos.getAsLong();
         waiting.values().removeIf(other -> now - other.lastNanos > LEAST_NANOS);
         waiting.compute(node, (key, before) -> new Waiting(before == null ? now : before.sinceNanos, now));
@@ -84,13 +95,25 @@ public final class StateReaders {
     /** Records that the node has started reading the checkpoint at log index {@code index}. */
     void begins(long lease, String node, long index, long totalBytes) {
         waiting.remove(node);
+        elsewhere.remove(node);
         readers.put(lease, new Reader(node, index, totalBytes));
+    }
+
+    /** Records the progress of a node that fetches its snapshot from another replica. */
+    void fetchesElsewhere(String node, SnapshotProtocol.Progress progress) {
+        long now = nanos.getAsLong();
+        waiting.remove(node);
+        elsewhere.compute(
+                node,
+                (key, before) -> new Reported(
+                        progress, before != null && before.progress.equals(progress) ? before.sinceNanos : now, now));
     }
 
     void served(long lease, long bytes) {
         Reader reader = readers.get(lease);
         if (reader != null) {
             reader.bytes.addAndGet(bytes);
+            elsewhere.remove(reader.node);
         }
     }
 
@@ -104,6 +127,7 @@ public final class StateReaders {
 
     /** Records that the node has loaded the snapshot and is following the log again. */
     void follows(String node) {
+        elsewhere.remove(node);
         readers.values().removeIf(reader -> reader.loadsSinceNanos != null && reader.node.equals(node));
     }
 
@@ -115,7 +139,11 @@ public final class StateReaders {
      * Returns the lowest index of a checkpoint that a replica is fetching, or {@link Long#MAX_VALUE} if there is none.
      */
     long leastIndex() {
+        elsewhere.values().removeIf(reported -> reported.hasExpired(nanos.getAsLong()));
         long least = Long.MAX_VALUE;
+        for (Reported reported : elsewhere.values()) {
+            least = Math.min(least, reported.progress.index());
+        }
         for (Reader reader : readers.values()) {
             if (needsLog(reader.node)) {
                 least = Math.min(least, reader.index);
@@ -131,10 +159,21 @@ public final class StateReaders {
      * which stops counting when that phase has taken too long.
      *
      * @param stateBytes the approximate size of the checkpoint, if a checkpoint must be written first
-     * @return the description, or an empty string if the node is not fetching a snapshot from this replica
+     * @return the description, or an empty string if the node is not known to fetch a snapshot
      */
     public String progressOf(String node, long stateBytes) {
         long now = nanos.getAsLong();
+        Reported reported = elsewhere.get(node);
+        if (reported != null && !reported.hasExpired(now)) {
+            SnapshotProtocol.Progress progress = reported.progress;
+            long forNanos = now - reported.sinceNanos;
+            if (progress.totalBytes() == 0) {
+                return "a follower is writing a checkpoint for the replica" + elapsed(forNanos, stateBytes);
+            }
+            return progress.isComplete()
+                    ? loading(forNanos, progress.totalBytes())
+                    : fetching(progress.fetchedBytes(), progress.totalBytes());
+        }
         Waiting waits = waiting.get(node);
         if (waits != null) {
             return "the leader is writing a checkpoint for the replica" + elapsed(now - waits.sinceNanos, stateBytes);
@@ -142,16 +181,21 @@ public final class StateReaders {
         for (Reader reader : readers.values()) {
             if (reader.node.equals(node)) {
                 Long since = reader.loadsSinceNanos;
-                if (since != null) {
-                    return "the replica is loading a snapshot of " + reader.totalBytes + " bytes"
-                            + elapsed(now - since, reader.totalBytes);
-                }
-                double percent = 100.0 * reader.bytes.get() / Math.max(1, reader.totalBytes);
-                return String.format(
-                        "the replica has fetched %.1f %% of a snapshot of %d bytes", percent, reader.totalBytes);
+                return since != null
+                        ? loading(now - since, reader.totalBytes)
+                        : fetching(reader.bytes.get(), reader.totalBytes);
             }
         }
         return "";
+    }
+
+    private static String loading(long forNanos, long totalBytes) {
+        return "the replica is loading a snapshot of " + totalBytes + " bytes" + elapsed(forNanos, totalBytes);
+    }
+
+    private static String fetching(long bytes, long totalBytes) {
+        double percent = 100.0 * bytes / Math.max(1, totalBytes);
+        return String.format("the replica has fetched %.1f %% of a snapshot of %d bytes", percent, totalBytes);
     }
 
     private static String elapsed(long forNanos, long bytes) {

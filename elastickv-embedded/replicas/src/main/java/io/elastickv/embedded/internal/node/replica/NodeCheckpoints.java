@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
@@ -13,12 +14,14 @@ import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +41,13 @@ public final class NodeCheckpoints {
     private final OncePerInterval warnings;
 
     public NodeCheckpoints(
-            NodeConfig config, NodeLog log, NodeChannel channel, NodeThreads threads, Map<Integer, ShardHost> shards) {
+            NodeConfig config,
+            NodeLog log,
+            NodeChannel channel,
+            NodeThreads threads,
+            Map<Integer, ShardHost> shards,
+            Peers peers,
+            Predicate<ClusterFeature> isActive) {
         this.environment = config.environment();
         this.config = config;
         // If the loss is accepted, the groups usually elect a leader soon, so the first warning can wait.
@@ -56,7 +65,9 @@ public final class NodeCheckpoints {
                 group -> {
                     ShardHost host = shards.get(group);
                     return host == null ? null : host.checkpoints();
-                });
+                },
+                new LeastBusySenders(config.name(), shards, peers),
+                isActive);
         this.checkpointer = service.checkpointer();
         // Another node's request must not start a checkpoint before the node has set the real exclusions.
         checkpointer.excludeWhile(group -> true);

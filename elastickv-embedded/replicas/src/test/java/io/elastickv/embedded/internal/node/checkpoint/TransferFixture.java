@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -38,10 +39,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /**
  * Simulates nodes with one replica each on a single thread. All work is queued, and time advances when the queue is
@@ -57,8 +61,11 @@ final class TransferFixture implements AutoCloseable {
     private record Later(long atNanos, long order, Runnable task) {}
 
     private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
-    private final PriorityQueue<Later> timers = new PriorityQueue<>((a, b) ->
-            a.atNanos() != b.atNanos() ? Long.compare(a.atNanos(), b.atNanos()) : Long.compare(a.order(), b.order()));
+    private final Queue<Later> timers = new PriorityBlockingQueue<>(
+            16,
+            (a, b) -> a.atNanos() != b.atNanos()
+                    ? Long.compare(a.atNanos(), b.atNanos())
+                    : Long.compare(a.order(), b.order()));
     private long order;
     long nanos = 1_000_000_000L;
     final Map<String, Node> nodes = new HashMap<>();
@@ -72,16 +79,18 @@ final class TransferFixture implements AutoCloseable {
     /** The number of checkpoints that nodes created from now on keep. */
     int retained = 2;
 
+    /** Whether the cluster version allows snapshots from followers, and the files of databases. */
+    boolean direct = true;
+
     /** One node with a replica of the group. */
-    final class Node implements AutoCloseable {
+    final class Node implements SnapshotSenders, AutoCloseable {
 
         final String name;
         final FaultyFiles files = new FaultyFiles();
         final CheckpointMetrics figures = new CheckpointMetrics();
         final List<Integer> wanted = new ArrayList<>();
         final Map<Integer, RpcHandler> handlers = new HashMap<>();
-        final ShardStateMachine machine =
-                ShardStateMachine.create(GROUP, 1, SlotRanges.of(0, 16383), StorageKind.HEAP, SMALL);
+        final ShardStateMachine machine;
         final CheckpointDirectory directory;
         final ShardCheckpoints checkpoints;
         final SnapshotServer server;
@@ -89,14 +98,20 @@ final class TransferFixture implements AutoCloseable {
         MemoryRoom belowLimit = MemoryRoom.UNKNOWN;
         MemoryRoom physical = MemoryRoom.UNKNOWN;
 
-        Node(String name, long bytesPerSecond) throws IOException {
+        /** The member to which this node refers its readers. */
+        Optional<String> sender = Optional.empty();
+
+        Node(String name, long bytesPerSecond, ShardStateMachine machine, Optional<CheckpointDirectory> real)
+                throws IOException {
             this.name = name;
-            directory = CheckpointDirectory.open(files, DIRECTORY, GROUP);
+            this.machine = machine;
+            directory = real.isPresent() ? real.get() : CheckpointDirectory.open(files, DIRECTORY, GROUP);
             SnapshotFetcher fetcher = new SnapshotFetcher(
                     TransferFixture.this::call,
                     TransferFixture.this::after,
                     () -> nanos,
-                    new SnapshotMemory(() -> belowLimit, () -> physical, DataSize.NONE));
+                    new SnapshotMemory(() -> belowLimit, () -> physical, DataSize.NONE),
+                    () -> direct);
             checkpoints = new ShardCheckpoints(
                     Environment.SYSTEM,
                     GROUP,
@@ -110,6 +125,7 @@ final class TransferFixture implements AutoCloseable {
                     () -> nanos);
             server = new SnapshotServer(
                     group -> group == GROUP ? checkpoints : null,
+                    this,
                     wanted::add,
                     queue::add,
                     TransferFixture.this::after,
@@ -117,6 +133,20 @@ final class TransferFixture implements AutoCloseable {
                     bytesPerSecond,
                     figures);
             server.register(handlers::put);
+        }
+
+        String member() {
+            return MemberId.of(name, "1");
+        }
+
+        @Override
+        public void choose(int group, String receiver, long leastIndex, Consumer<Optional<String>> chosen) {
+            chosen.accept(sender);
+        }
+
+        @Override
+        public boolean isLocal(int group, String member) {
+            return member.equals(member());
         }
 
         void put(String key, byte[] value) {
@@ -160,8 +190,13 @@ final class TransferFixture implements AutoCloseable {
     }
 
     Node node(String name, long bytesPerSecond) {
+        var machine = ShardStateMachine.create(GROUP, 1, SlotRanges.of(0, 16383), StorageKind.HEAP, SMALL);
+        return node(name, bytesPerSecond, machine, Optional.empty());
+    }
+
+    Node node(String name, long bytesPerSecond, ShardStateMachine machine, Optional<CheckpointDirectory> real) {
         try {
-            Node node = new Node(name, bytesPerSecond);
+            Node node = new Node(name, bytesPerSecond, machine, real);
             nodes.put(name, node);
             return node;
         } catch (IOException e) {
@@ -169,7 +204,7 @@ final class TransferFixture implements AutoCloseable {
         }
     }
 
-    private void after(long delayNanos, Runnable task) {
+    private synchronized void after(long delayNanos, Runnable task) {
         timers.add(new Later(nanos + delayNanos, order++, task));
     }
 
@@ -225,6 +260,16 @@ final class TransferFixture implements AutoCloseable {
             nanos = Math.max(nanos, next.atNanos());
             next.task().run();
         }
+    }
+
+    /** Runs an action before the chunk with the given number is served. */
+    void atRead(int number, Runnable action) {
+        int[] reads = {0};
+        onRead = () -> {
+            if (++reads[0] == number) {
+                action.run();
+            }
+        };
     }
 
     /** Loads and installs a fetched snapshot. */

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeStores;
@@ -106,7 +107,8 @@ final class LocalReplicasTest {
                 new NoOpListener());
         loop = new EventLoop("loop", log, config.wallMillis(), new NoNetwork());
         splitOffs = new SplitOffs(claims -> {});
-        checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
+        checkpoints =
+                new NodeCheckpoints(config, log, channel, threads, hosts, new Peers(SELF, () -> 0), feature -> true);
         replicas = new LocalReplicas(
                 new RunningReplicas(
                         SELF,

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,17 @@ public final class CheckpointDirectory {
 
         /** Returns the manifest of the protected checkpoint. */
         CheckpointManifest manifest();
+
+        /** Returns the files of the checkpoint's databases that {@link #readChunk} can read. */
+        default List<AttachedFile> attached() {
+            return List.of();
+        }
+
+        /** Returns the size of all files that {@link #readChunk} can read. */
+        default long totalBytes() {
+            return manifest().totalBytes()
+                    + attached().stream().mapToLong(AttachedFile::length).sum();
+        }
 
         /** See {@link CheckpointDirectory#readChunk}. */
         int readChunk(int file, long offset, ByteBuffer into) throws IOException;
@@ -228,8 +240,12 @@ public final class CheckpointDirectory {
      * @return the number of bytes added to {@code into}, or -1 at the end of the file
      */
     public int readChunk(CheckpointManifest manifest, int file, long offset, ByteBuffer into) throws IOException {
+        return readChunk(directory.resolve(manifest.files().get(file).name()), offset, into);
+    }
+
+    private int readChunk(Path path, long offset, ByteBuffer into) throws IOException {
         int count = 0;
-        try (NodeFile opened = open(directory.resolve(manifest.files().get(file).name()))) {
+        try (NodeFile opened = open(path)) {
             while (into.hasRemaining()) {
                 int read = opened.read(into, offset + count);
                 if (read < 0) {
@@ -256,6 +272,30 @@ public final class CheckpointDirectory {
      * @throws IllegalStateException if the checkpoint has been deleted or is damaged
      */
     public Hold hold(CheckpointManifest manifest) {
+        return hold(manifest, List.of());
+    }
+
+    /** Like {@link #hold(CheckpointManifest)}, but the handle also reads the files of the checkpoint's databases. */
+    public Hold holdWithDatabases(CheckpointManifest manifest) throws IOException {
+        List<AttachedFile> attached = new ArrayList<>();
+        for (int owner = 0; owner < manifest.files().size(); owner++) {
+            CheckpointFile file = manifest.files().get(owner);
+            if (file.kind() == CheckpointFile.Kind.DATABASE) {
+                Path attachment = CheckpointFile.attachmentOf(directory.resolve(file.name()));
+                for (String name : files.list(attachment).stream()
+                        .filter(AttachedFile::isValidName)
+                        .sorted()
+                        .toList()) {
+                    try (NodeFile opened = open(attachment.resolve(name))) {
+                        attached.add(new AttachedFile(owner, name, opened.size()));
+                    }
+                }
+            }
+        }
+        return hold(manifest, List.copyOf(attached));
+    }
+
+    private Hold hold(CheckpointManifest manifest, List<AttachedFile> attached) {
         if (!inventory.hold(manifest)) {
             throw new IllegalStateException(
                     directory + ": the checkpoint at index " + manifest.index() + " is not available");
@@ -264,7 +304,17 @@ public final class CheckpointDirectory {
         return new Hold() {
             @Override
             public int readChunk(int file, long offset, ByteBuffer into) throws IOException {
+                int listed = manifest.files().size();
+                if (file >= listed) {
+                    Path path = attached.get(file - listed).pathIn(directory, manifest);
+                    return CheckpointDirectory.this.readChunk(path, offset, into);
+                }
                 return CheckpointDirectory.this.readChunk(manifest, file, offset, into);
+            }
+
+            @Override
+            public List<AttachedFile> attached() {
+                return attached;
             }
 
             @Override
@@ -302,10 +352,20 @@ public final class CheckpointDirectory {
      * Starts to receive a snapshot like {@link #stage(byte[])}, in chunks of {@code chunkBytes} bytes. The last chunk
      * of a file may be shorter.
      */
-    public synchronized StagedCheckpoint stage(byte[] manifestBytes, int chunkBytes) throws IOException {
+    public StagedCheckpoint stage(byte[] manifestBytes, int chunkBytes) throws IOException {
+        return stage(manifestBytes, List.of(), chunkBytes);
+    }
+
+    /** Starts to receive a snapshot like {@link #stage(byte[])}, together with the files of its databases. */
+    public StagedCheckpoint stage(byte[] manifestBytes, List<AttachedFile> attached) throws IOException {
+        return stage(manifestBytes, attached, CHUNK_BYTES);
+    }
+
+    private synchronized StagedCheckpoint stage(byte[] manifestBytes, List<AttachedFile> attached, int chunkBytes)
+            throws IOException {
         StagedCheckpoint current = staged;
         if (current != null && !current.isEnded()) {
-            if (current.matches(manifestBytes, chunkBytes)) {
+            if (current.matches(manifestBytes, attached, chunkBytes)) {
                 return current;
             }
             current.abandon();
@@ -316,7 +376,8 @@ public final class CheckpointDirectory {
                     + ", but this directory belongs to " + GroupName.of(groupId));
         }
         inventory.ensureDirectory();
-        StagedCheckpoint started = new StagedCheckpoint(inventory, remoteManifest, manifestBytes.clone(), chunkBytes);
+        StagedCheckpoint started =
+                new StagedCheckpoint(inventory, remoteManifest, manifestBytes.clone(), attached, chunkBytes);
         staged = started;
         return started;
     }

@@ -138,7 +138,7 @@ public record CheckpointManifest(
         return files.stream().mapToLong(CheckpointFile::length).sum();
     }
 
-    /** Returns whether entries are in a database. Such a checkpoint cannot be sent to another node. */
+    /** Returns whether entries are in a database. Such a checkpoint also has {@link AttachedFile}s. */
     public boolean hasDatabase() {
         return files.stream().anyMatch(file -> file.kind() == CheckpointFile.Kind.DATABASE);
     }

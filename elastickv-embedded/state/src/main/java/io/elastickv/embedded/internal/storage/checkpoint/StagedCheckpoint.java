@@ -3,10 +3,12 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,13 @@ public final class StagedCheckpoint {
      */
     public record Piece(int file, long offset, int length) {}
 
+    /** Verifies the files of a database, which carry their own checksums. */
+    @FunctionalInterface
+    public interface DatabaseCheck {
+        /** Reads all files, and throws {@link CheckpointDamagedException} if one is missing or corrupt. */
+        void verify(CheckpointInput in, Path attachment) throws IOException;
+    }
+
     private static final int VERIFY_BUFFER_BYTES = 256 * 1024;
 
     /**
@@ -39,6 +48,8 @@ public final class StagedCheckpoint {
     private final byte[] remoteManifestBytes;
     private final int chunkBytes;
     private final CheckpointManifest manifest;
+    private final List<AttachedFile> attached;
+    private final long[] lengths;
     /** For each file, the numbers of the chunks that have been received. */
     private final List<BitSet> received = new ArrayList<>();
 
@@ -52,6 +63,7 @@ public final class StagedCheckpoint {
             CheckpointInventory inventory,
             CheckpointManifest remoteManifest,
             byte[] remoteManifestBytes,
+            List<AttachedFile> attached,
             int chunkBytes) {
         if (chunkBytes < 1) {
             throw new IllegalArgumentException("chunkBytes = " + chunkBytes + ": must be positive");
@@ -59,21 +71,37 @@ public final class StagedCheckpoint {
         this.inventory = inventory;
         this.remoteManifestBytes = remoteManifestBytes;
         this.chunkBytes = chunkBytes;
-        for (CheckpointFile file : remoteManifest.files()) {
-            if (file.length() > (long) Integer.MAX_VALUE * chunkBytes) {
-                throw new MalformedCheckpointException(0, "a file is too large (" + file.length() + " bytes)");
+        this.attached = List.copyOf(attached);
+        List<CheckpointFile> listed = remoteManifest.files();
+        for (AttachedFile file : attached) {
+            if (file.owner() >= listed.size() || listed.get(file.owner()).kind() != CheckpointFile.Kind.DATABASE) {
+                throw new MalformedCheckpointException(0, "the file " + file.name() + " belongs to no database");
             }
+        }
+        this.lengths = LongStream.concat(
+                        listed.stream().mapToLong(CheckpointFile::length),
+                        attached.stream().mapToLong(AttachedFile::length))
+                .toArray();
+        for (long length : lengths) {
+            if (length > (long) Integer.MAX_VALUE * chunkBytes) {
+                throw new MalformedCheckpointException(0, "a file is too large (" + length + " bytes)");
+            }
+            received.add(new BitSet());
         }
         List<CheckpointFile> localFiles = new ArrayList<>();
         for (CheckpointFile file : remoteManifest.files()) {
             CheckpointFile numbered = file.withNumber(inventory.newNumber());
             inventory.addUnfinished(numbered.name(), numbered.number());
             localFiles.add(numbered);
-            received.add(new BitSet());
         }
         this.manifest = remoteManifest.withFiles(localFiles, remoteManifest.sessionsVersion());
-        this.open = new @Nullable NodeFile[localFiles.size()];
-        this.unsynced = new long[localFiles.size()];
+        this.open = new @Nullable NodeFile[lengths.length];
+        this.unsynced = new long[lengths.length];
+    }
+
+    /** Returns the size of all files, including those of a database. */
+    public long totalBytes() {
+        return LongStream.of(lengths).sum();
     }
 
     /** Returns the manifest of the snapshot, with the file numbers that this replica has assigned. */
@@ -103,13 +131,12 @@ public final class StagedCheckpoint {
     }
 
     private int chunkCount(int file) {
-        return (int) ((manifest.files().get(file).length() + chunkBytes - 1) / chunkBytes);
+        return (int) ((lengths[file] + chunkBytes - 1) / chunkBytes);
     }
 
     private Piece chunk(int file, int number) {
         long offset = (long) number * chunkBytes;
-        return new Piece(file, offset, (int)
-                Math.min(chunkBytes, manifest.files().get(file).length() - offset));
+        return new Piece(file, offset, (int) Math.min(chunkBytes, lengths[file] - offset));
     }
 
     /** Returns the number of bytes received so far. */
@@ -146,7 +173,12 @@ public final class StagedCheckpoint {
         received.get(file).set((int) number);
         receivedBytes += length;
         unsynced[file] += length;
-        if (unsynced[file] >= SYNC_BYTES) {
+        if (file >= manifest.files().size() && received.get(file).cardinality() == chunkCount(file)) {
+            // A database has too many files to keep them all open.
+            target.force(true);
+            open[file] = null;
+            target.close();
+        } else if (unsynced[file] >= SYNC_BYTES) {
             unsynced[file] = 0;
             target.force(false);
         }
@@ -155,11 +187,22 @@ public final class StagedCheckpoint {
     private NodeFile open(int file) throws IOException {
         NodeFile opened = open[file];
         if (opened == null) {
-            opened = inventory.files.openForWriting(
-                    inventory.directory.resolve(manifest.files().get(file).name()));
+            Path path;
+            if (file < manifest.files().size()) {
+                path = pathOf(file);
+            } else {
+                AttachedFile table = attached.get(file - manifest.files().size());
+                inventory.files.createDirectories(CheckpointFile.attachmentOf(pathOf(table.owner())));
+                path = table.pathIn(inventory.directory, manifest);
+            }
+            opened = inventory.files.openForWriting(path);
             open[file] = opened;
         }
         return opened;
+    }
+
+    private Path pathOf(int file) {
+        return inventory.directory.resolve(manifest.files().get(file).name());
     }
 
     /**
@@ -171,20 +214,34 @@ public final class StagedCheckpoint {
      *     missing again
      * @throws IllegalStateException if chunks are missing, or if {@link #abandon} has been called
      */
-    public synchronized CheckpointManifest commit() throws IOException {
+    public CheckpointManifest commit() throws IOException {
+        return commit((in, attachment) -> {
+            throw in.damaged("the snapshot must not have a database");
+        });
+    }
+
+    /** Like {@link #commit()}, for a snapshot that may have a database. A damaged database must be abandoned. */
+    public synchronized CheckpointManifest commit(DatabaseCheck check) throws IOException {
         CheckpointManifest existing = committed;
         if (existing != null) {
             return existing;
         }
         checkInProgress();
         if (nextMissing() != null) {
-            throw new IllegalStateException("the snapshot is incomplete: " + receivedBytes + " of "
-                    + manifest.totalBytes() + " bytes were received");
+            throw new IllegalStateException(
+                    "the snapshot is incomplete: " + receivedBytes + " of " + totalBytes() + " bytes were received");
         }
-        for (int file = 0; file < received.size(); file++) {
+        for (int file = 0; file < manifest.files().size(); file++) {
             NodeFile written = open(file);
             written.force(true);
             verify(file, written);
+            CheckpointFile described = manifest.files().get(file);
+            if (described.kind() == CheckpointFile.Kind.DATABASE) {
+                Path path = pathOf(file);
+                Path attachment = CheckpointFile.attachmentOf(path);
+                check.verify(new CheckpointInput(written, path.toString(), inventory.groupId, described), attachment);
+                inventory.files.forceDirectory(attachment);
+            }
         }
         CheckpointManifest published = inventory.publish(manifest);
         committed = published;
@@ -252,8 +309,10 @@ public final class StagedCheckpoint {
         return ended;
     }
 
-    boolean matches(byte[] manifestBytes, int bytesPerChunk) {
-        return chunkBytes == bytesPerChunk && Arrays.equals(remoteManifestBytes, manifestBytes);
+    boolean matches(byte[] manifestBytes, List<AttachedFile> files, int bytesPerChunk) {
+        return attached.equals(files)
+                && chunkBytes == bytesPerChunk
+                && Arrays.equals(remoteManifestBytes, manifestBytes);
     }
 
     private void checkInProgress() {
