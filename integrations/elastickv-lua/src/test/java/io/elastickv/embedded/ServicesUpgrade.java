@@ -20,36 +20,35 @@ import java.util.Map;
  */
 record ServicesUpgrade(String commit, int version) {
     void onTheDefaultEngine(Path directory) throws Exception {
-        run(directory, Map.of());
+        run(directory, 3, Map.of());
     }
 
-    void withLeaseReads(Path directory) throws Exception {
-        run(directory, Map.of("leases", "true"));
+    void withLeaseReads(Path directory, int members) throws Exception {
+        run(directory, members, Map.of("leases", "true"));
     }
 
     void onJGroupsRaft(Path directory) throws Exception {
-        run(directory, Map.of("engine", JGroupsEngine.class.getName()), "elastickv-jgroups-raft");
+        run(directory, 3, Map.of("engine", JGroupsEngine.class.getName()), "elastickv-jgroups-raft");
     }
 
     void onTheDiskStorage(Path directory) throws Exception {
-        run(directory, Map.of("storage", StorageEngine.DISK.name()), "elastickv-rocksdb");
+        run(directory, 3, Map.of("storage", StorageEngine.DISK.name()), "elastickv-rocksdb");
     }
 
-    private void run(Path directory, Map<String, String> moreSettings, String... moreModules) throws Exception {
+    private void run(Path directory, int members, Map<String, String> moreSettings, String... moreModules)
+            throws Exception {
         List<String> modules = new ArrayList<>(List.of(
                 "elastickv-api", "elastickv-embedded", "elastickv-redis-adapter", "integrations/elastickv-lua"));
         modules.addAll(List.of(moreModules));
         String release = ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new));
         Map<String, String> settings = new HashMap<>(moreSettings);
         settings.put("work", ThirdVersionWork.class.getName());
-        boolean leases = ProcessNode.usesLeases(settings);
-        // With four members, each shard has no replica on one member.
-        try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, version, settings, leases ? 4 : 3)) {
+        try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, version, settings, members)) {
             ElastickvNode client = upgrade.cluster.client();
             long iterations = upgrade.run(() -> assertThat(client.statistics().leaseReads())
                     .as("reads under a key lease in a mixed cluster")
                     .isZero());
-            if (leases) {
+            if (ProcessNode.usesLeases(settings)) {
                 assertKeyLeasesAreInUse(client);
             }
             assertThat(ServicesLoad.unknownCalls(client)).isZero();

@@ -34,6 +34,6 @@ final class UpgradeFrom030IT {
     /** The release uses leader leases, which this version neither requests nor grants. */
     @Test
     void noCallFailsWithLeaseReads() throws Exception {
-        UPGRADE.withLeaseReads(directory);
+        UPGRADE.withLeaseReads(directory, 3);
     }
 }

@@ -37,6 +37,6 @@ final class UpgradeFrom040IT {
     @Test
     @Tag("extended")
     void noCallFailsWithLeaseReads() throws Exception {
-        UPGRADE.withLeaseReads(directory);
+        UPGRADE.withLeaseReads(directory, 4); // Each shard then has no replica on one member.
     }
 }
