@@ -162,18 +162,24 @@ final class PowerCutIT {
         awaitPromptly("checkpoints", () -> cluster.node(0).metrics().checkpointsWritten() >= target);
     }
 
-    /** Lets a node fall behind the log, and returns when that node has begun to store a snapshot. */
+    /** Lets a node fall behind the log, and returns when that node has begun to fetch a snapshot. */
     private void beginSnapshot(LocalCluster cluster) {
         awaitPromptly("the conversion of earlier snapshots", () -> !hasSnapshotFiles(cluster));
         cluster.stop(2);
         awaitWrites(2_000);
         awaitCheckpoints(cluster, 4);
+        long sent = snapshotBytesSent(cluster);
         cluster.restart(2);
         boolean untilInstalled = random.nextBoolean();
         awaitPromptly(
                 "a snapshot",
                 () -> cluster.node(2).metrics().snapshotsInstalled() > 0
-                        || (!untilInstalled && hasSnapshotFiles(cluster)));
+                        || (!untilInstalled && snapshotBytesSent(cluster) > sent));
+    }
+
+    private static long snapshotBytesSent(LocalCluster cluster) {
+        return cluster.node(0).metrics().snapshotBytesServed()
+                + cluster.node(1).metrics().snapshotBytesServed();
     }
 
     private static boolean hasSnapshotFiles(LocalCluster cluster) {

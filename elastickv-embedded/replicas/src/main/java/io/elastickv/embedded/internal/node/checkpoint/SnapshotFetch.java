@@ -252,7 +252,9 @@ final class SnapshotFetch {
                 inFlight = 0;
                 incomplete = false;
                 progressNanos = host.nanos.getAsLong();
-                DataSize size = what.hasDatabase() ? new DataSize(0, coming.totalBytes(), 0) : footprint(what);
+                DataSize size = what.hasDatabase()
+                        ? new DataSize(0, coming.totalBytes() - coming.receivedBytes(), 0)
+                        : footprint(what);
                 host.memory.reserveGrowth(this, size, replica::footprint);
             }
             if (earlier != null && earlier != coming) {

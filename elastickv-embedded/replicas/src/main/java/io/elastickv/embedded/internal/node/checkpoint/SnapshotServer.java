@@ -198,7 +198,7 @@ public final class SnapshotServer {
         CheckpointManifest manifest = hold.manifest();
         AtomicLong endNanos = new AtomicLong(nanos.getAsLong() + IDLE_NANOS);
         Lease lease = new Lease(nextLease.incrementAndGet(), open.group(), from, checkpoints, hold, endNanos);
-        checkpoints.readers().begins(lease.id, from, manifest.index(), hold.totalBytes());
+        checkpoints.readers().begins(lease.id, from, manifest.index(), hold.totalBytes(), referred);
         leases.put(lease.id, lease);
         if (manifest.index() != open.haveIndex()) {
             figures.serving();

@@ -35,11 +35,15 @@ public final class StateReaders {
         final String node;
         final long index;
         final long totalBytes;
+        /** Whether a leader has sent the node here. That leader supplies the log after the snapshot. */
+        final boolean referred;
+
         final AtomicLong bytes = new AtomicLong();
         /** The time at which the node finished fetching and started loading, or null while it is still fetching. */
         volatile @Nullable Long loadsSinceNanos;
 
-        Reader(String node, long index, long totalBytes) {
+        Reader(String node, long index, long totalBytes, boolean referred) {
+            this.referred = referred;
             this.node = node;
             this.index = index;
             this.totalBytes = totalBytes;
@@ -93,10 +97,10 @@ public final class StateReaders {
     }
 
     /** Records that the node has started reading the checkpoint at log index {@code index}. */
-    void begins(long lease, String node, long index, long totalBytes) {
+    void begins(long lease, String node, long index, long totalBytes, boolean referred) {
         waiting.remove(node);
         elsewhere.remove(node);
-        readers.put(lease, new Reader(node, index, totalBytes));
+        readers.put(lease, new Reader(node, index, totalBytes, referred));
     }
 
     /** Records the progress of a node that fetches its snapshot from another replica. */
@@ -145,7 +149,7 @@ public final class StateReaders {
             least = Math.min(least, reported.progress.index());
         }
         for (Reader reader : readers.values()) {
-            if (needsLog(reader.node)) {
+            if (needsLog(reader.node) && !(reader.referred && reader.loadsSinceNanos != null)) {
                 least = Math.min(least, reader.index);
             }
         }

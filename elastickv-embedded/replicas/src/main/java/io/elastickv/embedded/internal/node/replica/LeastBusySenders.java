@@ -39,7 +39,9 @@ final class LeastBusySenders implements SnapshotSenders {
     @Override
     public void choose(int group, String receiver, long leastIndex, Consumer<Optional<String>> chosen) {
         ShardHost host = shards.get(group);
+        // After a long wait for its turn, the receiver would accept a snapshot that this log no longer continues.
         if (host == null
+                || leastIndex < host.group().status().firstIndex() - 1
                 || host.group().status().committedConfiguration().members().stream()
                         .allMatch(member -> paceIfBetter(member, receiver) == null)) {
             chosen.accept(Optional.empty());

@@ -70,6 +70,7 @@ class ReferredSnapshotTest {
         }
         assertInstalls(end, false);
         assertThat(leader.wanted).isEmpty();
+        assertThat(follower.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
         assertThat(leader.checkpoints.readers().progressOf("reader", 0)).contains("loading");
         leader.checkpoints.follows("reader");
         assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);

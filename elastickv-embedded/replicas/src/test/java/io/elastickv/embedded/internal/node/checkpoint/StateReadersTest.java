@@ -30,8 +30,8 @@ final class StateReadersTest {
     @Test
     void aLargeTransferReportsProgressWhileItAdvances() {
         assertThat(readers.progressOf("n4", STATE)).isEmpty();
-        readers.begins(1, "n4", 500, STATE);
-        readers.begins(2, "n5", 400, STATE);
+        readers.begins(1, "n4", 500, STATE, false);
+        readers.begins(2, "n5", 400, STATE, false);
         assertThat(readers.leastIndex()).isEqualTo(400);
         Set<String> texts = new HashSet<>();
         for (int i = 0; i < 100; i++) {
@@ -57,7 +57,7 @@ final class StateReadersTest {
     void theTimeAllowedForWritingACheckpointGrowsWithItsSize() {
         readers.waits("n4");
         assertThat(secondsOfProgress(3_000)).isBetween(500L, 600L);
-        readers.begins(1, "n4", 500, STATE);
+        readers.begins(1, "n4", 500, STATE, false);
         assertThat(readers.progressOf("n4", STATE)).startsWith("the replica has fetched 0.0 %");
     }
 }
