@@ -189,6 +189,16 @@ class DatabaseTransferTest {
     }
 
     @Test
+    void theLeaderReplacesAFollowerWhoseExportKeepsFailing() throws IOException {
+        leader.sender = Optional.of(filled("follower").member());
+        receiver = fixture.node("heap");
+        for (Path file : files("follower", "CURRENT")) {
+            Files.delete(file);
+        }
+        assertInstalls(fetch(), false);
+    }
+
+    @Test
     void theFilesOfASourceThatDiesAreReplaced() throws IOException {
         leader.sender = Optional.of(filled("follower").member());
         fixture.atRead(12, () -> fixture.unreachable.add("follower"));

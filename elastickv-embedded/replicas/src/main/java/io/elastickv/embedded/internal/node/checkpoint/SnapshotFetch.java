@@ -177,13 +177,13 @@ final class SnapshotFetch {
         }
     }
 
-    private void awaitCheckpoint(boolean exporting) {
+    private void awaitCheckpoint(boolean progresses) {
         boolean overdue;
         long index;
         synchronized (this) {
             index = leastIndex;
             overdue = host.nanos.getAsLong() - progressNanos >= ABORT_NANOS;
-            if (exporting || (overdue && source.returnToLeader())) {
+            if (progresses || (overdue && source.returnToLeader())) {
                 progressNanos = host.nanos.getAsLong();
                 overdue = false;
             }

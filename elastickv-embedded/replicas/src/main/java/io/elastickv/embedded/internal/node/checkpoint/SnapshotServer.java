@@ -177,17 +177,7 @@ public final class SnapshotServer {
         }
         Hold hold = hold(from, open, checkpoints);
         if (hold == null) {
-            checkpoints.readers().waits(from);
-            if (checkpoints.isExporting(from)) {
-                responder.reply(new byte[] {SnapshotProtocol.LATER, SnapshotProtocol.OK});
-            } else if (referred && checkpoints.lastWriteFailed()) {
-                reply(responder, SnapshotProtocol.FAILED);
-            } else {
-                if (!referred || checkpoints.machine.appliedIndex() >= open.leastIndex()) {
-                    wanted.accept(open.group());
-                }
-                reply(responder, SnapshotProtocol.LATER);
-            }
+            responder.reply(awaitCheckpoint(from, open, checkpoints));
             return;
         }
         for (Lease earlier : leases.values()) {
@@ -210,6 +200,26 @@ public final class SnapshotServer {
                     hold.totalBytes());
         }
         responder.reply(new SnapshotProtocol.Opened(lease.id, hold.attached(), manifest.encode()).encode());
+    }
+
+    /** Requests a checkpoint if necessary, and returns the answer for a reader that has to wait. */
+    private byte[] awaitCheckpoint(String reader, SnapshotProtocol.Open open, ShardCheckpoints checkpoints) {
+        long waitedNanos = checkpoints.readers().waits(reader);
+        boolean referred = !open.member().isEmpty();
+        boolean exporting = checkpoints.isExporting(reader);
+        if (referred && !exporting && checkpoints.lastWriteFailed()) {
+            return new byte[] {SnapshotProtocol.FAILED};
+        }
+        boolean behind = referred && checkpoints.machine.appliedIndex() < open.leastIndex();
+        if (!exporting && !behind) {
+            wanted.accept(open.group());
+        }
+        // A follower claims progress only for the time that its data needs, because the leader can take over.
+        boolean progresses =
+                referred ? !behind && waitedNanos < StateReaders.diskNanos(checkpoints.liveBytes()) : exporting;
+        return progresses
+                ? new byte[] {SnapshotProtocol.LATER, SnapshotProtocol.OK}
+                : new byte[] {SnapshotProtocol.LATER};
     }
 
     private void read(String from, ByteBuffer payload, Responder responder) {

@@ -85,15 +85,22 @@ public final class StateReaders {
 
     /** Returns the time allowance for writing or loading a checkpoint of the given size, in nanoseconds. */
     static long allowanceNanos(long bytes) {
-        return LEAST_NANOS + bytes / BYTES_PER_SECOND * 1_000_000_000L;
+        return LEAST_NANOS + diskNanos(bytes);
     }
 
-    /** Records that the node is waiting for a checkpoint to be written. The node repeats its request periodically. */
-    void waits(String node) {
+    /** Returns the part of the allowance that depends on the size. */
+    static long diskNanos(long bytes) {
+        return bytes / BYTES_PER_SECOND * 1_000_000_000L;
+    }
+
+    /** Records a node's periodic request for a checkpoint, and returns how many nanoseconds the node has waited. */
+    long waits(String node) {
         elsewhere.remove(node);
         long now = nanos.getAsLong();
         waiting.values().removeIf(other -> now - other.lastNanos > LEAST_NANOS);
-        waiting.compute(node, (key, before) -> new Waiting(before == null ? now : before.sinceNanos, now));
+        return now
+                - waiting.merge(node, new Waiting(now, now), (before, unused) -> new Waiting(before.sinceNanos, now))
+                        .sinceNanos;
     }
 
     /** Records that the node has started reading the checkpoint at log index {@code index}. */

@@ -14,6 +14,8 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests snapshots that a follower sends in the place of its leader. */
 class ReferredSnapshotTest {
@@ -109,6 +111,20 @@ class ReferredSnapshotTest {
         leader.checkpoint();
         assertInstalls(fetch("leader", 30), true);
         assertThat(follower.wanted).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"22, false", "24, true"})
+    void aFollowerGetsMoreTimeForALargerCheckpoint(int writingSeconds, boolean fromLeader) {
+        Node large = fixture.node("large");
+        large.fill(KEYS + 2_700, 2);
+        leader.fill(2_700, 2);
+        leader.checkpoint();
+        leader.sender = Optional.of(large.member());
+        End end = fetch("leader", writingSeconds);
+        large.checkpoint();
+        fixture.run(SECOND);
+        assertInstalls(end, fromLeader);
     }
 
     @Test
