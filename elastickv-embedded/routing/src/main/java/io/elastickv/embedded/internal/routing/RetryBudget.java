@@ -31,7 +31,7 @@ final class RetryBudget {
     /** Returns whether an operation may be sent now, while the shard's client has the given number of operations. */
     boolean allows(ShardOperation operation, int operations, long nowNanos) {
         return operation.attemptsHere == 0
-                || operation.admittedBytes < 0 // The operation finishes or keeps alive earlier work.
+                || !operation.isNewWork()
                 || (operation instanceof ShardOperation.Read read && read.query instanceof KeyLockQuery)
                 || operations <= FEW_OPERATIONS
                 || nowNanos - servedNanos < OUTAGE_NANOS

@@ -104,13 +104,8 @@ final class SendWindow implements EventLoop.Ticker {
         }
     }
 
-    /** Operations that bypass admission finish or keep alive earlier work, except those that prepare a transaction. */
     private static boolean isPaced(ShardOperation operation) {
-        return operation.attempts == 0
-                && (operation.admittedBytes >= 0
-                        || (operation instanceof ShardOperation.Write write
-                                && write.reservedBytes > 0
-                                && !write.endsTransaction()));
+        return operation.attempts == 0 && operation.isNewWork();
     }
 
     private void start(ShardOperation operation) {

@@ -98,6 +98,12 @@ abstract class ShardOperation {
         this.deadlineNanos = deadlineNanos;
     }
 
+    /** Operations that bypass admission finish or keep alive earlier work, except sums of increments and prepares. */
+    final boolean isNewWork() {
+        return admittedBytes >= 0
+                || (this instanceof Write write && write.reservedBytes > 0 && !write.endsTransaction());
+    }
+
     /** Returns whether the call has already invested time, which a rejection of this operation would waste. */
     public boolean isLaterStep() {
         return startNanos - callStartNanos >= LATER_STEP_NANOS;

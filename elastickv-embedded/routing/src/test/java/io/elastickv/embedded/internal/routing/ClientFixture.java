@@ -232,4 +232,16 @@ public final class ClientFixture implements AutoCloseable {
     public void close() {
         manual.close();
     }
+
+    /** Refuses all requests as a shard without a leader does, and returns their number. */
+    int refuseFor(int seconds) {
+        int refused = 0;
+        for (int step = 0; step < seconds * 100; step++) {
+            manual.advance(Duration.ofMillis(10));
+            for (; !sent.isEmpty(); refused++) {
+                take().refuse(RouterProtocol.Status.NOT_LEADER, 1, null);
+            }
+        }
+        return refused;
+    }
 }

@@ -105,6 +105,16 @@ final class IncrementsTest {
     }
 
     @Test
+    void onlyAFewSumsSearchForAMissingLeader() {
+        makeBusy();
+        for (int i = 0; i < 100; i++) {
+            start(new Command.Increment(("{hits}" + i).getBytes(UTF_8), 1), Duration.ofSeconds(30));
+        }
+        node.refuseFor(1);
+        assertThat(node.refuseFor(2)).isBetween(10, 100);
+    }
+
+    @Test
     void aFewIncrementsDoNotWait() {
         add(1, 1, 1, 1, 1);
         assertThat(node.sent).hasSize(5);

@@ -56,7 +56,7 @@ class SaturatedLeaderTest {
 
     @Test
     void aNewLeaderReceivesTheRequestsAtOnce() {
-        refuse(1);
+        node.refuseFor(1);
         node.route.learn(2, "n3");
         node.manual.run();
         node.manual.advance(Duration.ofMillis(120));
@@ -69,24 +69,13 @@ class SaturatedLeaderTest {
 
     @Test
     void onlyAFewRequestsSearchForAMissingLeader() {
-        refuse(1);
+        node.refuseFor(1);
 
-        assertThat(refuse(2)).isBetween(10, 50);
+        assertThat(node.refuseFor(2)).isBetween(10, 50);
 
         node.takeLater().result(new CommandResult.Incremented(1));
         node.manual.advance(Duration.ofMillis(120));
         assertThat(node.sent).hasSize(node.admission.operations());
-    }
-
-    private int refuse(int seconds) {
-        int refused = 0;
-        for (int step = 0; step < seconds * 100; step++) {
-            node.manual.advance(STEP);
-            for (; !node.sent.isEmpty(); refused++) {
-                node.take().refuse(RouterProtocol.Status.NOT_LEADER, 1, null);
-            }
-        }
-        return refused;
     }
 
     private void serve(int seconds, int callers) {
