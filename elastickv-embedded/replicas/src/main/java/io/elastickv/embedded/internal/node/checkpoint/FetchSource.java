@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.transport.RpcCallback;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the node from which one {@link SnapshotFetch} reads: the leader, a former leader, or the follower that the
@@ -10,6 +11,7 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
  */
 final class FetchSource {
     private static final long REPORT_NANOS = 1_000_000_000L;
+    private static final int LAST_REPORT_ATTEMPTS = 10;
 
     /** A follower that has sent part of a snapshot gets this many chances to resume, within the time below. */
     private static final int MOST_RESUMPTIONS = 3;
@@ -27,6 +29,7 @@ final class FetchSource {
 
     private int resumptions;
     private long nextReportNanos;
+    private SnapshotProtocol.@Nullable Progress latest;
 
     FetchSource(SnapshotFetcher host, String leader, boolean mayRefer, boolean takesFiles) {
         this.host = host;
@@ -70,20 +73,40 @@ final class FetchSource {
         return !member.isEmpty() && ++resumptions <= MOST_RESUMPTIONS && stalledNanos < PATIENCE_NANOS;
     }
 
-    /** Informs a leader that is not the source, so that it keeps its log and does not take the move for stalled. */
+    /** Informs the leader, so that it keeps its log and does not consider the move stalled. */
     void report(SnapshotProtocol.Progress progress) {
-        String target;
         synchronized (this) {
             resumptions = 0;
+            latest = progress;
             long now = host.nanos.getAsLong();
-            if (node.equals(leader) || (now - nextReportNanos < 0 && !progress.isComplete())) {
+            if (now - nextReportNanos < 0 && !progress.isComplete()) {
                 return;
             }
             nextReportNanos = now + REPORT_NANOS;
+        }
+        sendLatestReport();
+    }
+
+    void sendLatestReport() {
+        send(1);
+    }
+
+    private void send(int attempt) {
+        String target;
+        SnapshotProtocol.Progress progress;
+        synchronized (this) {
+            // A leader knows the progress of its own snapshot, unless it began to send as a follower.
+            if (latest == null || (node.equals(leader) && member.isEmpty()) || !host.direct.getAsBoolean()) {
+                return;
+            }
             target = leader;
+            progress = latest;
         }
-        if (host.direct.getAsBoolean()) {
-            host.calls.call(target, RpcMethods.SNAPSHOT_PROGRESS, progress.encode(), REPORT_NANOS, RpcCallback.IGNORED);
-        }
+        RpcCallback callback = RpcCallback.of(answer -> {}, failure -> {
+            if (progress.isComplete() && attempt < LAST_REPORT_ATTEMPTS) {
+                host.timer.after(REPORT_NANOS, () -> send(attempt + 1));
+            }
+        });
+        host.calls.call(target, RpcMethods.SNAPSHOT_PROGRESS, progress.encode(), REPORT_NANOS, callback);
     }
 }

@@ -125,6 +125,7 @@ final class SnapshotFetch {
             leastIndex = newLeastIndex;
             callback = newCallback;
         }
+        source.sendLatestReport();
         old.failed(new IOException("the snapshot was requested again from another leader"));
         return true;
     }

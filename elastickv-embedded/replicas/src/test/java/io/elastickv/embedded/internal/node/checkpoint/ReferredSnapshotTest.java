@@ -90,6 +90,28 @@ class ReferredSnapshotTest {
     }
 
     @Test
+    void aSenderThatBecomesTheLeaderKeepsItsLogWhileTheSnapshotLoads() {
+        fetch("leader", 10);
+        assertInstalls(fetch("follower", 100), false);
+        assertThat(follower.checkpoints.pinnedIndex()).isEqualTo(KEYS);
+        follower.checkpoints.follows("reader");
+        assertThat(follower.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void aLostLastReportIsRepeated() {
+        Node fast = fixture.node("fast");
+        fast.fill(KEYS, 1);
+        fast.checkpoint();
+        leader.sender = Optional.of(fast.member());
+        fixture.atRead(1, () -> fixture.unreachable.add("leader"));
+        assertInstalls(fetch("leader", 2), false);
+        fixture.unreachable.clear();
+        fixture.run(2 * SECOND);
+        assertThat(leader.checkpoints.readers().progressOf("reader", 0)).contains("loading");
+    }
+
+    @Test
     void aShortInterruptionDoesNotInvolveTheLeader() {
         fixture.atRead(1, () -> fixture.unreachable.add("follower"));
         End end = fetch("leader", 0);
