@@ -101,6 +101,14 @@ final class RunningNode implements LocalNode {
         Map<String, Peer> present = new TreeMap<>();
         if (layout != null) {
             layout.members().forEach(one -> members.put(one.name(), String.valueOf(layout.nodeIdOf(one.name()))));
+            // The layout follows the catalog with a delay, in which a node that has joined again would seem released.
+            CatalogState newest = node.placement().catalog().state();
+            ClusterLayout.Roster roster = layout.roster();
+            if (roster != null
+                    && newest.revision() > roster.revision()
+                    && newest.nodes().containsKey(config.name())) {
+                members.putIfAbsent(config.name(), directory.nodeId());
+            }
             present.put(
                     config.name(),
                     new Peer(directory.nodeId(), stage(node.gossip().attributes())));
