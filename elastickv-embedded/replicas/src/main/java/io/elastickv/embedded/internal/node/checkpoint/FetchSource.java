@@ -73,7 +73,7 @@ final class FetchSource {
         return !member.isEmpty() && ++resumptions <= MOST_RESUMPTIONS && stalledNanos < PATIENCE_NANOS;
     }
 
-    /** Informs the leader, so that it keeps its log and does not consider the move stalled. */
+    /** Informs the leader, which then keeps its log and does not consider the move stalled. */
     void report(SnapshotProtocol.Progress progress) {
         synchronized (this) {
             resumptions = 0;
@@ -95,7 +95,7 @@ final class FetchSource {
         String target;
         SnapshotProtocol.Progress progress;
         synchronized (this) {
-            // A leader knows the progress of its own snapshot, unless it began to send as a follower.
+            // A leader that sends the snapshot needs no report, unless a former leader chose that sender.
             if (latest == null || (node.equals(leader) && member.isEmpty()) || !host.direct.getAsBoolean()) {
                 return;
             }
