@@ -230,6 +230,7 @@
                                         <include>io/elastickv/embedded/it/node/DirectoryIT.java</include>
                                         <include>io/elastickv/embedded/it/node/DirectoryOwnerIT.java</include>
                                         <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/MembersIT.java</include>
                                         <include>io/elastickv/embedded/it/node/NodeStatisticsIT.java</include>
                                         <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
                                         <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>

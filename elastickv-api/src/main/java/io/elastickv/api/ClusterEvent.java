@@ -1,5 +1,6 @@
 package io.elastickv.api;
 
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -48,6 +49,15 @@ public interface ClusterEvent {
      * @param node the name of the node
      */
     record NodeUnreachable(String node) implements ClusterEvent {}
+
+    /**
+     * The local node has learned of new attributes of a node, which may be the local node. Changes in quick succession
+     * may be combined. For events that are the same on all nodes, use {@link Members#listen}.
+     *
+     * @param node the name of the node
+     * @param attributes the node's attributes, without the library's own, whose names start with {@code elastickv.}
+     */
+    record AttributesChanged(String node, Map<String, String> attributes) implements ClusterEvent {}
 
     /**
      * A node has become a member of the cluster.

@@ -218,8 +218,8 @@ public interface ClusterView {
 
     /**
      * Publishes an attribute of the local node, such as the address of a protocol adapter. The attribute appears in
-     * {@link NodeInfo#attributes()} on all nodes within about a second. Attributes are not stored and disappear when
-     * the node's process ends.
+     * {@link NodeInfo#attributes()} on all nodes within about a second, with a {@link ClusterEvent.AttributesChanged}
+     * event, and in the {@linkplain Members list of members}. Attributes disappear when the node's process ends.
      *
      * @param name the name of the attribute, at most 256 characters
      * @param value the value of the attribute, at most 256 characters

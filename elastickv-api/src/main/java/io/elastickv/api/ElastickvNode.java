@@ -200,6 +200,15 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
+     * Returns the agreed list of the running nodes, and the interface for calling these nodes.
+     *
+     * @return the members
+     */
+    default Members members() {
+        throw new UnsupportedOperationException("members");
+    }
+
+    /**
      * Returns this node's view of the cluster, which shows nodes, shards and load.
      *
      * @return the cluster view

@@ -6,6 +6,7 @@ import io.elastickv.api.MapPolicy;
 import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.ScalingPolicy;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
@@ -77,6 +78,7 @@ public final class Elastickv {
     private @Nullable String name;
     private NetworkSettings network = new NetworkSettings();
     private DeploymentSettings deployment = new DeploymentSettings();
+    private final Map<String, String> attributes = new TreeMap<>();
     private String zone = "";
     private String machine = "";
     private @Nullable Path dataDirectory;
@@ -358,6 +360,24 @@ public final class Elastickv {
      */
     public Elastickv zone(String name) {
         this.zone = Objects.requireNonNull(name, "zone");
+        return this;
+    }
+
+    /**
+     * Sets an attribute that the node already has when it joins the {@linkplain ElastickvNode#members() list of
+     * members}, such as its role or its HTTP port.
+     *
+     * @param name the name of the attribute, at most 256 characters
+     * @param value the value of the attribute, at most 256 characters
+     * @return this builder
+     * @throws IllegalArgumentException if the name or the value is too long, or there would be more than 64 attributes
+     */
+    public Elastickv attribute(String name, String value) {
+        String problem = NodeAttributes.problem(attributes, name, value);
+        if (problem != null) {
+            throw new IllegalArgumentException(problem);
+        }
+        attributes.put(name, value);
         return this;
     }
 
@@ -1024,6 +1044,7 @@ public final class Elastickv {
         StorageEngine engine = engine(nodeName);
         return new NodeConfig(
                 nodeName,
+                new TreeMap<>(attributes),
                 new TreeMap<>(mapPolicies),
                 mapPolicyLookup,
                 checked,

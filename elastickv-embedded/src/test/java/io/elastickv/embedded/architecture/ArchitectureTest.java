@@ -65,6 +65,7 @@ final class ArchitectureTest {
             "inventory",
             "queue",
             "topic",
+            "member",
             "lock",
             "set",
             "counter",

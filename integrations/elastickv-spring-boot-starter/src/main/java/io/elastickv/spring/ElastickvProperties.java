@@ -60,6 +60,7 @@ import org.springframework.util.unit.DataSize;
  * @param sharedSecret Secret that encrypts the traffic between nodes. Only nodes with the same secret can join.
  * @param tls Certificates that encrypt the traffic between nodes. An alternative to shared-secret.
  * @param memoryLimit Amount of memory that the process may use. Default: the limit of its container.
+ * @param attributes Attributes that the node has in the list of members, such as its role.
  * @param zone Failure domain of the node, such as a rack or an availability zone.
  * @param machine Name of the machine that runs the node. Nodes on one machine fail together. Default: the kernel's boot
  *     ID, or else the node's host.
@@ -113,6 +114,7 @@ record ElastickvProperties(
         @Nullable String sharedSecret,
         @Nullable Certificates tls,
         @Nullable DataSize memoryLimit,
+        @DefaultValue Map<String, String> attributes,
         @Nullable String zone,
         @Nullable String machine,
         @Nullable Integer shards,
@@ -243,6 +245,7 @@ record ElastickvProperties(
     /** Applies the settings that do not determine the node's directory, address or cluster. */
     Elastickv tune(Elastickv builder) {
         Optional.ofNullable(memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
+        attributes.forEach(builder::attribute);
         Optional.ofNullable(zone).ifPresent(builder::zone);
         Optional.ofNullable(machine).ifPresent(builder::machine);
         Optional.ofNullable(shards).ifPresent(builder::shards);

@@ -16,6 +16,8 @@ import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.common.NodeAttributes;
+import io.elastickv.embedded.internal.member.NodeMembers;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.control.ControlClient;
@@ -37,9 +39,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements the parts of {@link ClusterView} that do not depend on the replication engine. Thread-safe. */
 public abstract class AbstractClusterView implements ClusterView {
 
-    private static final int MAX_ATTRIBUTE_LENGTH = 256;
-    private static final int MAX_ATTRIBUTES = 64;
-
+    private final NodeMembers members;
     private final NodeConfig config;
     private final Environment environment;
     private final Router router;
@@ -57,12 +57,14 @@ public abstract class AbstractClusterView implements ClusterView {
      * @param failure supplies the reason why the node has stopped serving, or null if it has not failed
      */
     protected AbstractClusterView(
-            ServiceContext context,
+            NodeServices services,
             ControlClient control,
             ReadinessCheck readiness,
             EventDispatcher events,
             Map<String, String> attributes,
             Supplier<@Nullable String> failure) {
+        ServiceContext context = services.context;
+        this.members = services.members;
         this.config = context.config();
         this.environment = config.environment();
         this.router = context.router();
@@ -72,6 +74,7 @@ public abstract class AbstractClusterView implements ClusterView {
         this.events = events;
         this.attributes = attributes;
         this.failure = failure;
+        attributes.putAll(config.attributes());
     }
 
     /** Returns the object that makes administrative changes. */
@@ -205,23 +208,19 @@ public abstract class AbstractClusterView implements ClusterView {
 
     @Override
     public void setAttribute(String name, String value) {
-        checkAttribute("attribute name", name);
-        checkAttribute("attribute value", value);
-        if (!attributes.containsKey(name) && attributes.size() >= MAX_ATTRIBUTES) {
-            throw invalid("attribute " + name + ": a node has at most " + MAX_ATTRIBUTES + " attributes");
+        Optional<ClusterEvent> change;
+        synchronized (attributes) {
+            String problem = NodeAttributes.problem(attributes, name, value);
+            if (problem != null) {
+                throw invalid(problem);
+            }
+            Map<String, String> before = new TreeMap<>(attributes);
+            attributes.put(name, value);
+            members.attributeChanged(name, value);
+            change = NodeAttributes.change(config.name(), before, attributes);
         }
-        attributes.put(name, value);
         attributesChanged();
-    }
-
-    private static void checkAttribute(String field, @Nullable String text) {
-        if (text == null || text.length() > MAX_ATTRIBUTE_LENGTH) {
-            throw invalid(
-                    text == null
-                            ? field + " must not be null"
-                            : field + " has " + text.length() + " characters: must have at most "
-                                    + MAX_ATTRIBUTE_LENGTH);
-        }
+        change.ifPresent(events::fire);
     }
 
     @Override

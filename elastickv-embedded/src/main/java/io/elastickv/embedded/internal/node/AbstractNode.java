@@ -15,6 +15,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Functions;
 import io.elastickv.api.IdGenerator;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.Members;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Topic;
@@ -253,6 +254,11 @@ public abstract class AbstractNode
     @Override
     public Coordination coordination() {
         return services().coordination.view();
+    }
+
+    @Override
+    public Members members() {
+        return services().members;
     }
 
     @Override

@@ -142,8 +142,18 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 this::broadcastStatus,
                 this::refuse);
 
-        this.services = new NodeServices(new ServiceContext(
-                config, channel.rpc(), router, shards, threads, callbacks, clock, version, membership::clusterId));
+        this.services = new NodeServices(
+                new ServiceContext(
+                        config,
+                        channel.rpc(),
+                        router,
+                        shards,
+                        threads,
+                        callbacks,
+                        clock,
+                        version,
+                        membership::clusterId),
+                this::cluster);
         this.backups = services.backups();
         Store store = services.store();
         this.control = new ControlProtocol(context, membership.changes());

@@ -61,7 +61,7 @@ final class LocalClusterView extends AbstractClusterView {
             Supplier<@Nullable String> failure,
             Runnable tellOthers,
             Supplier<@Nullable NodeDeployment> deployment) {
-        super(services.context, control, readiness, context.events(), gossip.attributes(), failure);
+        super(services, control, readiness, context.events(), gossip.attributes(), failure);
         this.config = context.config();
         this.membership = membership;
         this.peers = context.peers();

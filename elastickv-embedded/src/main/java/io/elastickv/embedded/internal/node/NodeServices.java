@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterView;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
@@ -31,6 +32,7 @@ import io.elastickv.embedded.internal.map.PolicyLookup;
 import io.elastickv.embedded.internal.map.PolicyUpdates;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.map.StorePartitionedMap;
+import io.elastickv.embedded.internal.member.NodeMembers;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -62,6 +64,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +89,7 @@ public final class NodeServices {
     final Functions functions;
     final NodeInternals internals;
     final NodeQueues queues;
+    final NodeMembers members;
     final Sets sets;
     final ServiceContext context;
     final LocalStatistics statistics;
@@ -108,7 +112,7 @@ public final class NodeServices {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** Creates the services and registers their RPC handlers. */
-    public NodeServices(ServiceContext context) {
+    public NodeServices(ServiceContext context, Supplier<ClusterView> cluster) {
         NodeConfig config = context.config();
         Callbacks callbacks = context.callbacks();
         ApplicationThreads application = config.environment()
@@ -169,6 +173,18 @@ public final class NodeServices {
                 self, store, context.router(), context.rpc(), executor, application.bodies(), this::mapOf);
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
+        this.members = new NodeMembers(
+                new NodeMembers.Host(
+                        self,
+                        !config.storageless(),
+                        config.attributes(),
+                        context.rpc(),
+                        context.router(),
+                        cluster,
+                        background),
+                store,
+                context.threads().callbacks(),
+                callbacks.executor());
         this.sets = new Sets(store, nodeFunctions);
         this.internals = new StoreInternals(store, nodeFunctions, expiryChecks);
         this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), application.handlers());
@@ -329,9 +345,11 @@ public final class NodeServices {
         }
         statistics.close();
         CompletableFuture<Boolean> queuesClosed = queues.closeAsync();
+        CompletableFuture<Boolean> left = members.closeAsync();
         if (serving) {
             // The handlers of listeners may still need transactions and locks.
             context.config().environment().join(queuesClosed);
+            context.config().environment().join(left);
             context.config().environment().join(coordinators.close(store));
         }
         coordination.close();

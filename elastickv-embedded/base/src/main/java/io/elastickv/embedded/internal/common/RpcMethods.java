@@ -152,6 +152,9 @@ public final class RpcMethods {
     /** Counts or lists a node's subscriptions, or announces the setting for keyspace notifications. */
     public static final int SUBSCRIPTIONS = 50;
 
+    /** Calls or checks a member of the list of members, possibly by way of the receiver. */
+    public static final int MEMBER = 80;
+
     /** Exchanges the policy for evicting Redis keys, and asks how long keys have been unused. */
     public static final int EVICTION = 56;
 

@@ -147,6 +147,9 @@ public enum ClusterFeature {
     /** Idle nodes ping only their neighbors, and send an unchanged status in turns. */
     RESTING_LINKS(6),
 
+    /** The agreed list of members, and calls to members. */
+    MEMBERS(6),
+
     /** Snapshots that a follower sends instead of the leader, or that consist of a database's files. */
     DIRECT_SNAPSHOTS(6),
 

@@ -58,6 +58,9 @@ public final class HiddenKeys {
     /** The space of the eviction marks. */
     public static final byte MARK = 0x15;
 
+    /** The space of the list of members (ADR 0102). */
+    public static final byte MEMBERS = 0x16;
+
     /** The number of bytes by which a hidden key is longer than its name. */
     public static final int OVERHEAD_BYTES = 18;
 

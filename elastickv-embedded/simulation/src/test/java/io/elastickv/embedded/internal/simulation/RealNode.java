@@ -130,6 +130,7 @@ final class RealNode extends SimulatedProcess {
         return new NodeConfig(
                 machine.name,
                 Map.of(),
+                Map.of(),
                 map -> Optional.empty(),
                 new NodeConfig.Network(machine.address(), machine.address(), contacts, null, 0, LinkFilter.OPEN),
                 new NodeConfig.Storage(

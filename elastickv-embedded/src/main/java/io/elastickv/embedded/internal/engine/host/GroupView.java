@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.engine.ConsensusEngine;
 import io.elastickv.embedded.internal.engine.EngineRoster;
 import io.elastickv.embedded.internal.node.AbstractClusterView;
 import io.elastickv.embedded.internal.node.LossRisks;
+import io.elastickv.embedded.internal.node.NodeServices;
 import io.elastickv.embedded.internal.node.ServiceContext;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -42,6 +43,7 @@ final class GroupView extends AbstractClusterView {
      */
     GroupView(
             ServiceContext context,
+            NodeServices services,
             ControlClient control,
             EventDispatcher events,
             GroupAdmin admin,
@@ -49,7 +51,7 @@ final class GroupView extends AbstractClusterView {
             GroupLoads loads,
             Supplier<@Nullable String> failure) {
         super(
-                context,
+                services,
                 control,
                 ReadinessCheck.ofOneGroup(context.config().name(), GroupRoute.GROUP, context.router(), control),
                 events,

@@ -108,11 +108,11 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         Map<Integer, LocalShard> shards = storage == null ? Map.of() : Map.of(GroupRoute.GROUP, storage.shard);
         ServiceContext context = new ServiceContext(
                 config, rpc, router, shards, threads, callbacks, clock, engine.version(), this::clusterIdText);
-        this.services = new NodeServices(context);
+        this.services = new NodeServices(context, this::cluster);
         ControlClient control = new ControlClient(config.environment(), rpc);
         this.loads = new GroupLoads(storage, rpc, roster, control, steady);
         GroupAdmin admin = new GroupAdmin(services, control, engine, router.upgradeDelay());
-        this.view = new GroupView(context, control, events, admin, engine, loads, lifecycle::failure);
+        this.view = new GroupView(context, services, control, events, admin, engine, loads, lifecycle::failure);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
@@ -53,6 +55,7 @@ public final class Gossip {
     private final String nodeId;
     private final NodeChannel channel;
     private final Peers peers;
+    private final EventDispatcher events;
     private final MajorityClock clock;
     private final Identities identities;
     private final ShardMembers members;
@@ -82,6 +85,7 @@ public final class Gossip {
         this.nodeId = nodeId;
         this.channel = context.channel();
         this.peers = context.peers();
+        this.events = context.events();
         this.clock = clock;
         this.identities = membership.identities();
         this.members = membership.members();
@@ -231,7 +235,12 @@ public final class Gossip {
         if (identities.isReplaced(from, status.nodeId())) {
             return; // Ignore a sender whose data directory was replaced. The response tells it so.
         }
+        NodeStatus before = peers.liveStatus(from);
         peers.recordStatus(from, status);
+        if (peers.isUp(from)) {
+            NodeAttributes.change(from, before == null ? Map.of() : before.attributes(), status.attributes())
+                    .ifPresent(events::fire);
+        }
         router.fullNodes().set(from, status.full() && peers.isUp(from));
         if (!status.storageless() && status.clockMillis() != NodeStatus.NO_CLOCK) {
             clock.recordTime(from, status.clockMillis());

@@ -33,12 +33,14 @@ import org.jspecify.annotations.Nullable;
  * The validated settings from the builder with which a node starts.
  *
  * @param name the name of the node
+ * @param attributes the attributes that the node publishes from its start
  * @param mapPolicies the policies that the node stores when it starts, by the names of their maps
  * @param mapPolicyLookup returns the policy of a map that the application opens
  * @param wallMillis the wall clock, in milliseconds since 1970
  */
 public record NodeConfig(
         String name,
+        Map<String, String> attributes,
         Map<String, MapPolicy> mapPolicies,
         Function<String, Optional<MapPolicy>> mapPolicyLookup,
         Network network,

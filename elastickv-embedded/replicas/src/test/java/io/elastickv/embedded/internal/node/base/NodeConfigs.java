@@ -28,6 +28,7 @@ public final class NodeConfigs {
         return new NodeConfig(
                 name,
                 Map.of(),
+                Map.of(),
                 map -> Optional.empty(),
                 new NodeConfig.Network(
                         new PeerAddress("127.0.0.1", 1),

@@ -35,6 +35,7 @@ public final class EntryCount {
         return !ReservedKeys.isServiceState(key)
                 && space != HiddenKeys.MESSAGE
                 && space != HiddenKeys.IMPORT
+                && space != HiddenKeys.MEMBERS
                 && space != HiddenKeys.MARK;
     }
 

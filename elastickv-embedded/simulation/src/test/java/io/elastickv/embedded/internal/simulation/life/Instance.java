@@ -429,6 +429,9 @@ final class Instance extends SimulatedProcess {
             copies.open(payload, () -> network.accept(callback));
             return;
         }
+        if (method == RpcMethods.MEMBER) {
+            life.messages.aboutMembers.merge(this, 1, Integer::sum);
+        }
         life.messages.aboutLeases += method == RpcMethods.NODE_LEASE ? 1 : 0;
         if (method == RpcMethods.LOG_SURVEY && life.chance(20)) {
             // Few calls would otherwise coincide with a cut.

@@ -45,6 +45,7 @@ class LifeSimulationTest
                 LogUpkeepScripts,
                 LossScripts,
                 NewcomerScripts,
+                MemberScripts,
                 PolicyScripts,
                 RebuildScripts,
                 RebuiltServiceScripts,

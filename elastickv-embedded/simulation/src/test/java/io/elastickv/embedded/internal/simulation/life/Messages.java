@@ -28,6 +28,9 @@ final class Messages {
     @Nullable
     Instance deaf;
 
+    /** The requests about members, by their senders. */
+    final Map<Instance, Integer> aboutMembers = new HashMap<>();
+
     /** The methods whose requests are not sent. */
     Set<Integer> failingMethods = Set.of();
 
