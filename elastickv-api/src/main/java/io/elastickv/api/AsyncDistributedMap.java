@@ -1,5 +1,6 @@
 package io.elastickv.api;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -206,4 +207,65 @@ public interface AsyncDistributedMap<K, V> {
      * @return a future that completes when the operation has finished
      */
     CompletableFuture<Void> clear();
+
+    /**
+     * Adds an entry if the map does not contain the key, and otherwise reads the existing value.
+     *
+     * @param key the key to add
+     * @param value the value
+     * @return a future that completes with the existing value, or an empty optional if the entry was added
+     */
+    default CompletableFuture<Optional<V>> getAndPutIfAbsent(K key, V value) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("getAndPutIfAbsent"));
+    }
+
+    /**
+     * Sets the value of a key if the map contains the key. Treats the expiry like {@link #compareAndSet}.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @return a future that completes with the previous value, or an empty optional if nothing was written
+     */
+    default CompletableFuture<Optional<V>> replace(K key, V value) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("replace"));
+    }
+
+    /**
+     * Sets the value of a key if the entry has the expected value. Two values match if they are
+     * {@linkplain java.util.Objects#deepEquals equal} or have the same encoding. Treats the expiry like
+     * {@link #compareAndSet}.
+     *
+     * @param key the key to write
+     * @param expected the value that the entry must have
+     * @param value the new value
+     * @return a future that completes with {@code true} if the value was written
+     */
+    default CompletableFuture<Boolean> replace(K key, V expected, V value) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("replace"));
+    }
+
+    /**
+     * Removes an entry if the entry has the expected value. Values match as in {@link #replace(Object, Object,
+     * Object)}.
+     *
+     * @param key the key to remove
+     * @param expected the value that the entry must have
+     * @return a future that completes with {@code true} if the entry was removed
+     */
+    default CompletableFuture<Boolean> remove(K key, V expected) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("remove"));
+    }
+
+    /**
+     * Writes a value that the cluster deletes when this node closes or dies. This method is the typed form of
+     * {@link Coordination#putEphemeralAsync}. The write sets no expiry and starts no eviction.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @param lease the {@linkplain Coordination#withLease lease duration}, from 1 second to 1 day
+     * @return a future that completes with the handle of the value
+     */
+    default CompletableFuture<EphemeralEntry> putEphemeral(K key, V value, Duration lease) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("putEphemeral"));
+    }
 }

@@ -101,7 +101,8 @@ public interface DistributedMap<K, V> {
      * entry's next write. Existing entries get the policy's expiry with their next write, but a maximum size starts to
      * evict at once.
      *
-     * @param policy the new policy, or {@link MapPolicy#none()} to remove the policy
+     * @param policy the new policy, or {@link MapPolicy#none()} for no limits, not even those of the current default
+     *     policy
      * @throws UnsupportedOperationException if the implementation does not override this method
      */
     default void setPolicy(MapPolicy policy) {
@@ -111,6 +112,29 @@ public interface DistributedMap<K, V> {
     /** {@return the policy that this node applies to this map} */
     default MapPolicy policy() {
         return MapPolicy.none();
+    }
+
+    /**
+     * Exempts this map from the default policy, in all map objects and registered functions of this node. A library
+     * whose entries must not disappear calls this method whenever it opens its map. The method sends no request, and a
+     * policy that is set for the map's name still applies.
+     *
+     * @return this map
+     */
+    default DistributedMap<K, V> exemptFromDefaultPolicy() {
+        return this;
+    }
+
+    /**
+     * Returns the cluster-wide lock of a key, whether or not the map contains the key. The lock is an ordinary
+     * {@link Coordination#lock} with the default lease. It excludes other holders, but does not block reads or writes.
+     *
+     * @param key the key
+     * @return the lock, which this method does not acquire
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default FencedLock lockFor(K key) {
+        throw new UnsupportedOperationException("lockFor");
     }
 
     /**

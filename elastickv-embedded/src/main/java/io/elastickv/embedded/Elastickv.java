@@ -8,6 +8,7 @@ import io.elastickv.api.ScalingPolicy;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.common.WaitMode;
+import io.elastickv.embedded.internal.map.MapPolicies;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -652,6 +653,22 @@ public final class Elastickv {
         SettingChecks.range("the length of the map name", map.length(), 1, 256);
         mapPolicies.put(map, Objects.requireNonNull(policy, "policy"));
         return this;
+    }
+
+    /**
+     * Sets the policy of every map that has no policy of its own. The cluster stores the default like a
+     * {@link #mapPolicy}, so all nodes follow the node that started last with this setting. Nodes of release 0.4.0
+     * ignore the default. A maximum size applies to each map separately, from the map's next write.
+     *
+     * <p>The default spares the maps of Elastickv's integrations, other
+     * {@linkplain io.elastickv.api.DistributedMap#exemptFromDefaultPolicy exempt} maps, and all names that start with
+     * {@code ekv.}, {@code spring.}, {@code jcache.} or {@code jcache|}.
+     *
+     * @param policy the policy, or {@link MapPolicy#none()} to remove a stored default
+     * @return this builder
+     */
+    public Elastickv defaultMapPolicy(MapPolicy policy) {
+        return mapPolicy(MapPolicies.DEFAULT, policy);
     }
 
     /**

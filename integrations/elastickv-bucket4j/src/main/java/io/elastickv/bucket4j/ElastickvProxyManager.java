@@ -65,7 +65,8 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
      * @return a new builder
      */
     public static <K> Builder<K> builder(ElastickvNode node, String mapName, Codec<K> keys) {
-        return new Builder<>(node.store(), node.map(mapName, keys, Codecs.bytes()));
+        return new Builder<>(
+                node.store(), node.map(mapName, keys, Codecs.bytes()).exemptFromDefaultPolicy());
     }
 
     /**

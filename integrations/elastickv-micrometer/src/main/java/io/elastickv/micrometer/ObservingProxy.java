@@ -69,6 +69,7 @@ record ObservingProxy(
             Map.entry(DistributedQueue.class, "queue."),
             Map.entry(Topic.class, "topic."),
             Map.entry(DistributedCounter.class, "counter."),
+            Map.entry(DistributedCounter.Async.class, "counter."),
             Map.entry(Functions.class, "function."));
 
     /**
@@ -86,7 +87,7 @@ record ObservingProxy(
             NearCache.class);
 
     private static final Set<String> LOCAL_METHODS =
-            Set.of("name", "storeKey", "register", "registerTransaction", "listen", "subscribe");
+            Set.of("name", "storeKey", "lockFor", "register", "registerTransaction", "listen", "subscribe");
 
     /** Returns an observed view of a node or store, or the argument if it already reports to the registry. */
     static <T> T observe(Class<T> type, T target, ObservationRegistry registry) {
@@ -150,7 +151,8 @@ record ObservingProxy(
         if (method.getReturnType() == CompletableFuture.class) {
             CompletableFuture<?> observed = call.endWith((CompletableFuture<?>) result);
             // The caller needs a queue's original future, because cancelling that future ends a wait for messages.
-            return target instanceof DistributedQueue<?> ? result : observed;
+            // Likewise, only the original future knows whether the caller has received an ephemeral entry.
+            return target instanceof DistributedQueue<?> || method.getName().equals("putEphemeral") ? result : observed;
         }
         call.end(null);
         return result;

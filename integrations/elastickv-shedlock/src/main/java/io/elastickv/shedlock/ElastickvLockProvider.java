@@ -72,7 +72,7 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
     ElastickvLockProvider(ElastickvNode node, String mapName, boolean wrapsFailures) {
         this.wrapsFailures = wrapsFailures;
         this.node = node;
-        this.locks = node.map(mapName, Codecs.utf8(), Codecs.utf8());
+        this.locks = node.map(mapName, Codecs.utf8(), Codecs.utf8()).exemptFromDefaultPolicy();
     }
 
     @Override

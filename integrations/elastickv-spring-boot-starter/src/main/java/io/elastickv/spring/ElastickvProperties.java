@@ -80,6 +80,7 @@ import org.springframework.util.unit.DataSize;
  * @param development Whether a single development node starts if no node is configured. Default: true, except on a
  *     cloud platform such as Kubernetes.
  * @param maps Policies of maps, by the name of the map.
+ * @param defaultMapPolicy Policy of the application's maps that have no policy of their own.
  * @param cache Settings of the Spring caches.
  * @param session Settings of the HTTP sessions.
  * @param redis Settings of the Redis port.
@@ -129,6 +130,7 @@ record ElastickvProperties(
         boolean observeCalls,
         @Nullable Boolean development,
         @DefaultValue Map<String, MapProperties> maps,
+        @NestedConfigurationProperty @Nullable MapProperties defaultMapPolicy,
         @DefaultValue @NestedConfigurationProperty CacheProperties cache,
         @DefaultValue @NestedConfigurationProperty SessionProperties session,
         @DefaultValue @NestedConfigurationProperty RedisProperties redis,

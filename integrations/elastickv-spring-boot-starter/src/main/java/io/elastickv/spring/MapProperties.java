@@ -3,6 +3,8 @@ package io.elastickv.spring;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.embedded.Elastickv;
 import java.time.Duration;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
 
@@ -25,13 +27,21 @@ public record MapProperties(
     }
 
     /**
-     * Passes the properties {@code elastickv.maps.*} to a builder. The starter does so for the node that it starts.
+     * Passes the properties {@code elastickv.maps.*} and {@code elastickv.default-map-policy.*} to a builder. The
+     * starter does so for the node that it starts.
      *
      * @param builder the builder of a node
      * @param environment the source of the properties
      * @throws IllegalArgumentException if a property has an invalid value
      */
     public static void configure(Elastickv builder, Environment environment) {
+        try {
+            Binder.get(environment)
+                    .bind("elastickv.default-map-policy", MapProperties.class)
+                    .ifBound(found -> builder.defaultMapPolicy(found.toPolicy()));
+        } catch (BindException | IllegalArgumentException e) {
+            throw new IllegalArgumentException("Invalid value in elastickv.default-map-policy: " + e.getMessage(), e);
+        }
         var maps = new NamedProperties<>(environment, "elastickv.maps", MapProperties.class);
         maps.check(MapProperties::toPolicy);
         maps.names()

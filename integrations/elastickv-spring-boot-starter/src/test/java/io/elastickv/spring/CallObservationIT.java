@@ -81,10 +81,11 @@ class CallObservationIT {
         observed(node).run(context -> {
             ElastickvNode bean = context.getBean(ElastickvNode.class);
             assertThat(bean.counter("visits").incrementAndGet()).isOne();
+            assertThat(bean.counter("visits").async().get().join()).isOne();
             assertThat(bean.idGenerator("orders").nextId()).isPositive();
         });
         assertThat(meters.get("elastickv.calls").timers())
                 .extracting(timer -> timer.getId().getTag("operation"))
-                .containsExactly("counter.incrementAndGet");
+                .containsExactlyInAnyOrder("counter.incrementAndGet", "counter.get");
     }
 }

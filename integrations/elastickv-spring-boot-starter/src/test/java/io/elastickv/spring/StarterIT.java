@@ -12,6 +12,8 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.FreePorts;
+import io.elastickv.shedlock.ElastickvLockProvider;
+import io.elastickv.spring.session.ElastickvSessionRepository;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -121,12 +123,21 @@ class StarterIT {
         try (var context = start(
                 "a",
                 FreePorts.choose(),
+                "elastickv.default-map-policy.max-size=7",
                 "elastickv.maps.userCarts.time-to-live=1h",
                 "elastickv.maps.userCarts.time-to-idle=5m",
                 "elastickv.maps.reset-codes.TIME_TO_LIVE=1h",
                 "elastickv.maps[a.b].max-size=10")) {
             ElastickvNode node = context.getBean(ElastickvNode.class);
             node.map("other", Codecs.utf8(), Codecs.utf8()).put("k", "v");
+            new ElastickvLockProvider(node, "jobs");
+            new ElastickvSessionRepository(node, "logins");
+            assertThat(List.of("other", "jobs", "logins", "logins.id-changes"))
+                    .map(name -> node.map(name, Codecs.utf8(), Codecs.utf8())
+                            .policy()
+                            .maxSize()
+                            .orElse(0))
+                    .containsExactly(7L, 0L, 0L, 0L);
             var codes = node.map("resetCodes", Codecs.utf8(), Codecs.utf8());
             codes.put("k", "v");
             assertThat(codes.getVersioned("k").orElseThrow().expiresAt()).isPresent();

@@ -162,13 +162,21 @@ public final class NodeServices {
                 config.environment().join(policyUpdates.afterImport());
             }
         });
-        this.maps = new MapServices(
-                polls, backups, executor, bounds, policies, policyUpdates, threads, application.bodies());
         this.coordination = new NodeCoordination(
                 self,
                 store,
                 context.threads().callbacks(),
                 key -> watch(key, true).on(threads));
+        this.maps = new MapServices(
+                polls,
+                coordination.view(),
+                backups,
+                executor,
+                bounds,
+                policies,
+                policyUpdates,
+                threads,
+                application.bodies());
         NodeFunctions nodeFunctions = new NodeFunctions(
                 self, store, context.router(), context.rpc(), executor, application.bodies(), this::mapOf);
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());

@@ -67,9 +67,10 @@ final class SessionStorage {
 
     SessionStorage(ElastickvNode node, String mapName) {
         this.store = node.store();
-        this.sessions = node.map(mapName, Codecs.utf8(), STATES);
-        this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8());
+        this.sessions = node.map(mapName, Codecs.utf8(), STATES).exemptFromDefaultPolicy();
+        this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8()).exemptFromDefaultPolicy();
         this.idChanges = node.map(mapName + ".id-changes", Codecs.utf8(), Codecs.utf8())
+                .exemptFromDefaultPolicy()
                 .withExpiry(Expiry.after(ID_CHANGE_RETENTION));
     }
 

@@ -162,4 +162,19 @@ final class CountersIT extends ServicesFixture {
     private static Bytes counterOf(String name) {
         return HiddenKeys.of(HiddenKeys.ID_COUNTER, KeySlot.of(b(name)), b(name).toByteArray());
     }
+
+    @Test
+    void theAsynchronousViewChangesTheSameCounter() {
+        DistributedCounter.Async counter = client.counter("async").async();
+        assertThat(counter.get().join()).isZero();
+        assertThat(counter.compareAndSet(0, 5).join()).isTrue();
+        assertThat(counter.compareAndSet(0, 6).join()).isFalse();
+        assertThat(counter.getAndIncrement().join()).isEqualTo(5);
+        assertThat(counter.getAndSet(Long.MAX_VALUE).join()).isEqualTo(6);
+        assertThatThrownBy(counter.incrementAndGet()::join)
+                .hasCauseInstanceOf(InvalidRequestException.class)
+                .hasMessageContaining("counter:async is unchanged");
+        counter.set(3).join();
+        assertThat(node.counter("async").get()).isEqualTo(3);
+    }
 }

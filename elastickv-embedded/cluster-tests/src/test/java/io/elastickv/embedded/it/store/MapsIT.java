@@ -8,18 +8,23 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
 import io.elastickv.api.Grant;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.MapPolicy;
 import io.elastickv.api.NearCache;
 import io.elastickv.embedded.ServicesFixture;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -239,5 +244,86 @@ final class MapsIT extends ServicesFixture {
         over.set(true);
         writer.join();
         map.clear();
+    }
+
+    @Test
+    void conditionalWritesBehaveAsInAMapOfTheJdk() {
+        var idle = numbers(client, "conditional-idle").withExpiry(Expiry.after(Duration.ofHours(1)));
+        idle.setPolicy(MapPolicy.none().withTimeToIdle(Duration.ofHours(1)));
+        for (var map : List.of(numbers(client, "conditional").async(), idle.async())) {
+            Map<String, Long> model = new HashMap<>();
+            Random random = new Random(1);
+            for (int i = 0; i < 60; i++) {
+                long a = random.nextInt(2);
+                long b = random.nextInt(2);
+                switch (random.nextInt(4)) {
+                    case 0 ->
+                        assertThat(map.getAndPutIfAbsent("k", a).join().orElse(null))
+                                .isEqualTo(model.putIfAbsent("k", a));
+                    case 1 ->
+                        assertThat(map.replace("k", a).join().orElse(null)).isEqualTo(model.replace("k", a));
+                    case 2 -> assertThat(map.replace("k", a, b).join()).isEqualTo(model.replace("k", a, b));
+                    default -> assertThat(map.remove("k", a).join()).isEqualTo(model.remove("k", a));
+                }
+                assertThat(map.get("k").join().orElse(null)).isEqualTo(model.get("k"));
+            }
+        }
+    }
+
+    @Test
+    void concurrentReplacementsLoseNoUpdateAndKeepTheExpiry() {
+        numbers(node, "replacing").withExpiry(Expiry.after(Duration.ofHours(1))).put("k", 0L);
+        onAllNodes(5, through -> {
+            var map = numbers(through, "replacing").async();
+            long seen;
+            do {
+                seen = map.get("k").join().orElseThrow();
+            } while (!map.replace("k", seen, seen + 1).join());
+        });
+        var entry = numbers(node, "replacing").getVersioned("k").orElseThrow();
+        assertThat(entry.value()).isEqualTo(20);
+        assertThat(entry.expiresAt()).isPresent();
+    }
+
+    @Test
+    void anExpectedValueMatchesByEqualityOrByEncoding() {
+        var lists = node.map("matching", Codecs.utf8(), Codecs.serializable(Object.class))
+                .async();
+        lists.put("k", new ArrayList<>(List.of(1))).join();
+        assertThat(lists.replace("k", List.of(1), new AtomicLong(7)).join()).isTrue();
+        assertThat(lists.remove("k", new AtomicLong(7)).join()).isTrue();
+    }
+
+    @Test
+    void everyKeyOfEveryMapHasItsOwnLock() {
+        var here = node.map("locked", Codecs.bytes(), Codecs.utf8());
+        var there = client.map("locked", Codecs.bytes(), Codecs.utf8());
+        var other = client.map("locked too", Codecs.bytes(), Codecs.utf8());
+        List<Bytes> keys =
+                List.of(b("k"), Bytes.copyOf(new byte[] {-1}), Bytes.copyOf(new byte[] {-2}), b("k".repeat(1_500)));
+        for (Bytes key : keys) {
+            assertThat(here.lockFor(key).tryLock()).isTrue();
+            assertThat(there.lockFor(key).tryLock()).isFalse();
+            assertThat(other.lockFor(key).tryLock()).isTrue();
+            other.lockFor(key).unlock();
+        }
+        assertThat(node.coordination().holder("ekv:map:locked:k")).contains(node.name());
+        for (Bytes key : keys) {
+            here.lockFor(key).unlock();
+            assertThat(there.lockFor(key).tryLock()).isTrue();
+            there.lockFor(key).unlock();
+        }
+    }
+
+    @Test
+    void anEphemeralEntryEndsWithItsNode() {
+        try (ElastickvNode writer = cluster.startClient("ephemeral")) {
+            numbers(writer, "ephemeral")
+                    .async()
+                    .putEphemeral("k", 1L, Duration.ofHours(1))
+                    .join();
+            assertThat(numbers(node, "ephemeral").get("k")).contains(1L);
+        }
+        await().atMost(PATIENCE).until(() -> numbers(node, "ephemeral").size() == 0);
     }
 }

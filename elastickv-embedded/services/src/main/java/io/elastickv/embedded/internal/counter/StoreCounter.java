@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.counter;
 
 import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
@@ -14,7 +15,10 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.common.Futures;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** A counter in one key of the store. Every operation is one command, and keeps the key's expiry. */
 public record StoreCounter(KeyValueStore store, Bytes storeKey) implements DistributedCounter {
@@ -34,7 +38,7 @@ public record StoreCounter(KeyValueStore store, Bytes storeKey) implements Distr
 
     @Override
     public long get() {
-        return store.get(storeKey).map(this::decode).orElse(0L);
+        return decode(store.get(storeKey));
     }
 
     @Override
@@ -44,17 +48,23 @@ public record StoreCounter(KeyValueStore store, Bytes storeKey) implements Distr
 
     @Override
     public long getAndSet(long value) {
-        return store.put(storeKey, NUMBERS.encode(value), KEEP_EXPIRY.returnPrevious())
-                .previous()
-                .map(this::decode)
-                .orElse(0L);
+        return decode(store.put(storeKey, NUMBERS.encode(value), KEEP_EXPIRY.returnPrevious())
+                .previous());
     }
 
     @Override
     public boolean compareAndSet(long expected, long value) {
+        return lastApplied(store.execute(replacing(expected, value)));
+    }
+
+    private Batch replacing(long expected, long value) {
         Batch.Builder batch = expected == 0 ? creating(storeKey) : Batch.builder();
         batch.put(storeKey, NUMBERS.encode(value), KEEP_EXPIRY.when(Condition.valueIs(NUMBERS.encode(expected))));
-        List<WriteResult> results = store.execute(batch.build()).results();
+        return batch.build();
+    }
+
+    private static boolean lastApplied(BatchResult batch) {
+        List<WriteResult> results = batch.results();
         return results.get(results.size() - 1).applied();
     }
 
@@ -63,16 +73,61 @@ public record StoreCounter(KeyValueStore store, Bytes storeKey) implements Distr
         try {
             return store.increment(storeKey, delta);
         } catch (InvalidRequestException e) {
-            throw new InvalidRequestException(e.reason(), this + " is unchanged: " + e.getMessage());
+            throw unchanged(e);
         }
     }
 
-    private long decode(VersionedValue stored) {
-        return Decoding.decode(NUMBERS, stored.value(), this::toString);
+    private InvalidRequestException unchanged(InvalidRequestException refusal) {
+        return new InvalidRequestException(refusal.reason(), this + " is unchanged: " + refusal.getMessage());
+    }
+
+    private long decode(Optional<VersionedValue> stored) {
+        return stored.isEmpty() ? 0 : Decoding.decode(NUMBERS, stored.get().value(), this::toString);
     }
 
     @Override
     public String toString() {
         return storeKey.toUtf8();
+    }
+
+    @Override
+    public Async async() {
+        return new AsyncView();
+    }
+
+    private final class AsyncView implements Async {
+        @Override
+        public CompletableFuture<Long> get() {
+            return store.async().get(storeKey).thenApply(StoreCounter.this::decode);
+        }
+
+        @Override
+        public CompletableFuture<Void> set(long value) {
+            return store.async()
+                    .put(storeKey, NUMBERS.encode(value), KEEP_EXPIRY)
+                    .thenRun(() -> {});
+        }
+
+        @Override
+        public CompletableFuture<Long> getAndSet(long value) {
+            return store.async()
+                    .put(storeKey, NUMBERS.encode(value), KEEP_EXPIRY.returnPrevious())
+                    .thenApply(result -> decode(result.previous()));
+        }
+
+        @Override
+        public CompletableFuture<Boolean> compareAndSet(long expected, long value) {
+            return store.async().execute(replacing(expected, value)).thenApply(StoreCounter::lastApplied);
+        }
+
+        @Override
+        public CompletableFuture<Long> addAndGet(long delta) {
+            return store.async()
+                    .increment(storeKey, delta)
+                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                            Futures.cause(failure) instanceof InvalidRequestException refusal
+                                    ? unchanged(refusal)
+                                    : failure));
+        }
     }
 }

@@ -70,12 +70,13 @@ public final class SizeBounds {
         uses.used(key);
     }
 
-    /** Stops enforcing a bound until the next write with that bound. An eviction in progress continues. */
-    public void forget(Bound bound) {
-        SizeKeeper keeper = keepers.remove(bound);
-        if (keeper != null) {
-            keeper.stop();
-        }
+    /** Stops enforcing each matching bound until the next write with it. An eviction in progress continues. */
+    public void forget(Predicate<Bound> outdated) {
+        keepers.forEach((bound, keeper) -> {
+            if (outdated.test(bound) && keepers.remove(bound, keeper)) {
+                keeper.stop();
+            }
+        });
     }
 
     /** Evicts a tenth of the largest cache, unless the caches together have less than {@code leastBytes}. */

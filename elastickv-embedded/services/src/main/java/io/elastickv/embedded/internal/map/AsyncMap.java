@@ -5,6 +5,7 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.EphemeralEntry;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.OutcomeUnknownException;
@@ -20,12 +21,14 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.MapPages;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -182,6 +185,73 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     @Override
+    public CompletableFuture<Optional<V>> getAndPutIfAbsent(K key, V value) {
+        return onKey(key, at -> add(at, value, store.deadlineNanos()));
+    }
+
+    private CompletableFuture<Optional<V>> add(Bytes at, V value, long deadlineNanos) {
+        return write(at, value, ifVersion(0).returnPrevious()).thenCompose(result -> {
+            if (result.applied()) {
+                return CompletableFuture.completedFuture(Optional.empty());
+            }
+            if (result.previous().isPresent()) {
+                map.keepAlive(at);
+                return CompletableFuture.completedFuture(decode(at, result.previous()));
+            }
+            return until(deadlineNanos)
+                    .read(at)
+                    .thenCompose(found -> found.isPresent()
+                            ? CompletableFuture.completedFuture(decode(at, found))
+                            : until(deadlineNanos).add(at, value, deadlineNanos));
+        });
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> replace(K key, V value) {
+        PutOptions ifPresent = when(Condition.present()).returnPrevious();
+        return onKey(key, at -> write(at, value, ifPresent).thenApply(result -> decode(at, result.previous())));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> replace(K key, V expected, V value) {
+        return onKey(key, at -> change(at, expected, Objects.requireNonNull(value, "value"), store.deadlineNanos()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> remove(K key, V expected) {
+        return onKey(key, at -> change(at, expected, null, store.deadlineNanos()));
+    }
+
+    /**
+     * Replaces an expected value, or removes it if {@code next} is null. The condition is on the bytes instead of the
+     * version, so that writers of the same value cannot starve this call.
+     */
+    private CompletableFuture<Boolean> change(Bytes at, V expected, @Nullable V next, long deadlineNanos) {
+        Bytes encoded = format.encode(expected);
+        return read(at).thenCompose(found -> {
+            Bytes stored = found.map(VersionedValue::value).orElse(null);
+            if (stored == null || !(stored.equals(encoded) || Objects.deepEquals(format.value(at, stored), expected))) {
+                return CompletableFuture.completedFuture(false);
+            }
+            AsyncMap<K, V> inTime = until(deadlineNanos);
+            Condition same = Condition.valueIs(stored);
+            return (next == null ? inTime.raw.delete(at, same) : inTime.write(at, next, when(same)))
+                    .thenCompose(result -> result.applied()
+                            ? CompletableFuture.completedFuture(true)
+                            : until(deadlineNanos).change(at, expected, next, deadlineNanos));
+        });
+    }
+
+    private AsyncMap<K, V> until(long deadlineNanos) {
+        return new AsyncMap<>(map, store.until(deadlineNanos), queues, functions, blocking);
+    }
+
+    @Override
+    public CompletableFuture<EphemeralEntry> putEphemeral(K key, V value, Duration lease) {
+        return onKey(key, at -> map.coordination().withLease(lease).putEphemeralAsync(at, format.encode(value)));
+    }
+
+    @Override
     public CompletableFuture<Boolean> remove(K key) {
         return onKey(key, raw::delete);
     }
@@ -273,7 +343,11 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     private static PutOptions ifVersion(long version) {
-        return PutOptions.defaults().when(Condition.versionIs(version)).expiry(Expiry.keep());
+        return when(Condition.versionIs(version));
+    }
+
+    private static PutOptions when(Condition condition) {
+        return PutOptions.defaults().when(condition).expiry(Expiry.keep());
     }
 
     private CompletableFuture<WriteResult> write(Bytes at, V value, PutOptions options) {

@@ -14,11 +14,13 @@ import io.elastickv.embedded.internal.watch.Decoder;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between the entries of one map and the keys and values of the store. */
 public final class MapFormat<K, V> implements Decoder<K, V> {
     private static final int MAX_NAME_LENGTH = 256;
+    private static final int MAX_LOCK_NAME_BYTES = 1024;
     private static final int SHOWN_KEY_BYTES = 100;
 
     final String name;
@@ -50,6 +52,18 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
 
     Bytes storeKey(K key) {
         return withPrefix(UnsafeBytes.array(keys.encodeKey(Objects.requireNonNull(key, "key"))));
+    }
+
+    /**
+     * Returns the name of a key's lock, on which all releases must agree. Where possible, the name is the store key,
+     * which is readable and puts the lock into the entry's slot.
+     */
+    String lockName(K key) {
+        Bytes at = storeKey(key);
+        String text = at.toUtf8();
+        return at.length() <= MAX_LOCK_NAME_BYTES && Bytes.utf8(text).equals(at)
+                ? text
+                : "ekv:map-key:" + UUID.nameUUIDFromBytes(UnsafeBytes.array(at));
     }
 
     Bytes withPrefix(byte[] encoded) {

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.shared.IdleExpiry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  * map, and again when {@link PolicyUpdates} reports a change. Writes to maps wait for that read. Thread-safe.
  */
 public final class MapPolicies {
+    /** The name under which the default policy is configured and stored. Cluster version 5 keeps it, unused. */
+    public static final String DEFAULT = "\0default";
+
+    /** The default policy spares the maps whose names start like those of the library's own maps. */
+    private static final List<String> OWN_PREFIXES = List.of("ekv.", "spring.", "jcache.", CacheRoom.JCACHE_PREFIX);
+
     /** The time after which the other copies of the table are read too. */
     private static final long PATIENCE_NANOS = 200_000_000L;
 
@@ -54,6 +61,9 @@ public final class MapPolicies {
 
     /** The rules from the builder for maps that functions have used. They apply until the table names the map. */
     final Map<String, MapRule> provisional = new ConcurrentHashMap<>();
+
+    /** Further maps that the default policy spares on this node. */
+    final Set<String> exempt = ConcurrentHashMap.newKeySet();
 
     /** The maps that the builder has named. */
     private final Set<String> mapsInSettings = ConcurrentHashMap.newKeySet();
@@ -111,7 +121,18 @@ public final class MapPolicies {
 
     MapRule ruleOf(String map) {
         Map<String, MapRule> known = rules;
-        return known == null ? MapRule.NONE : known.getOrDefault(map, provisional.getOrDefault(map, MapRule.NONE));
+        return known == null ? MapRule.NONE : ruleOf(map, known);
+    }
+
+    private MapRule ruleOf(String map, Map<String, MapRule> known) {
+        MapRule own = known.getOrDefault(map, provisional.get(map));
+        if (own != null) {
+            return own;
+        }
+        MapRule fallback = known.get(DEFAULT);
+        return fallback == null || exempt.contains(map) || OWN_PREFIXES.stream().anyMatch(map::startsWith)
+                ? MapRule.NONE
+                : fallback.forMap(map);
     }
 
     /** Creates and starts a call on a key as soon as {@link #ruleOf} is up to date. */
@@ -188,8 +209,18 @@ public final class MapPolicies {
     /** Returns a stored table with new policies for some maps. */
     Bytes changed(@Nullable Bytes stored, Map<String, MapPolicy> changes) {
         PolicyTable result = repaired(stored);
-        changes.forEach((map, policy) ->
-                result.change(map, policy, mapsInSettings.contains(map), clusterId.get(), idleExpiry.wallMillis()));
+        boolean hasDefault = !configured
+                .getOrDefault(DEFAULT, result.defaultPolicy(clusterId.get()))
+                .equals(MapPolicy.none());
+        changes.forEach((map, policy) -> {
+            boolean inSettings = mapsInSettings.contains(map);
+            // Only a revision distinguishes a map without limits from a map that follows the default.
+            boolean optsOut = hasDefault && !inSettings && policy.equals(MapPolicy.none());
+            if (optsOut) {
+                result.checkRoomForRevision(map);
+            }
+            result.change(map, policy, inSettings || optsOut, clusterId.get(), idleExpiry.wallMillis());
+        });
         return result.encode();
     }
 
@@ -206,7 +237,7 @@ public final class MapPolicies {
     /** Starts to evict entries if a map exceeds its maximum size. */
     void enforceMaxSize(String map) {
         SizeBounds.Bound bound = ruleOf(map).bound();
-        if (bound != null) {
+        if (bound != null && !map.equals(DEFAULT)) {
             Futures.ignore(bounds.written(bound, 0), "checking the size of a map");
         }
     }
@@ -303,6 +334,7 @@ public final class MapPolicies {
         if (!end(load)) {
             return false;
         }
+        policies.replace(DEFAULT, latest.defaultPolicy(clusterId.get()));
         policies.putAll(configured);
         latest.mapsInSettings().forEach(map -> policies.putIfAbsent(map, MapPolicy.none()));
         Map<String, MapRule> before = new HashMap<>(provisional);
@@ -311,11 +343,10 @@ public final class MapPolicies {
         policies.forEach((map, policy) -> after.put(map, MapRule.of(map, policy)));
         table = stored == null ? null : latest.encode();
         rules = after;
-        before.forEach((map, rule) -> {
-            if (rule.bound() != null && !rule.bound().equals(ruleOf(map).bound())) {
-                bounds.forget(rule.bound());
-            }
-        });
+        if (before.values().stream().anyMatch(rule -> rule.bound() != null)) {
+            bounds.forget(bound -> bound.equals(ruleOf(bound.map(), before).bound())
+                    && !bound.equals(ruleOf(bound.map()).bound()));
+        }
         gate.setOpen(true);
         CompletableFuture<Boolean> awaited = upToDate;
         upToDate = CompletableFuture.completedFuture(true);

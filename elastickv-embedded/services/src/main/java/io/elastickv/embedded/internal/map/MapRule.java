@@ -40,4 +40,11 @@ record MapRule(
     boolean needsDeadline(@Nullable Expiry explicit) {
         return timeToIdle != null && (explicit instanceof Expiry.After || explicit instanceof Expiry.At);
     }
+
+    /** Returns the same rule for another map. */
+    MapRule forMap(String map) {
+        return bound == null
+                ? this
+                : new MapRule(policy, expiry, timeToIdle, SizeBounds.Bound.ofPolicy(map, bound.max()));
+    }
 }

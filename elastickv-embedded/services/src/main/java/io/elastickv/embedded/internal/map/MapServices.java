@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.map;
 
 import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Coordination;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The services that all maps of a node share.
  *
  * @param polls polls the shards for the changes that watches deliver
+ * @param coordination provides the locks of keys and the ephemeral entries
  * @param backups reads consistent snapshots of maps
  * @param computations the queues in which computations wait after a conflict with another write
  * @param bounds enforces the maximum sizes of bounded maps
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MapServices(
         ChangePolls polls,
+        Coordination coordination,
         Backups backups,
         CallExecutor computations,
         SizeBounds bounds,

@@ -73,6 +73,21 @@ final class PolicyTable {
         checkSize();
     }
 
+    /** Returns the default policy. One that was imported from another cluster must not delete this cluster's data. */
+    MapPolicy defaultPolicy(String clusterId) {
+        Revision revision = revisions.get(MapPolicies.DEFAULT);
+        return revision != null && revision.cluster == hash(clusterId)
+                ? policies.getOrDefault(MapPolicies.DEFAULT, MapPolicy.none())
+                : MapPolicy.none();
+    }
+
+    void checkRoomForRevision(String map) {
+        if (!revisions.containsKey(map) && encode().length() - encode(Map.of()).length() > MAX_BYTES) {
+            throw ApiMapping.invalid("The names of the maps that override the default policy exceed 64 KiB."
+                    + " Use exemptFromDefaultPolicy(), which stores nothing.");
+        }
+    }
+
     void checkSize() {
         if (encode(Map.of()).length() > MAX_BYTES) {
             throw ApiMapping.invalid("The policies of all maps exceed 64 KiB. Remove the policies of unused maps.");

@@ -4,9 +4,11 @@ import io.elastickv.api.AsyncDistributedMap;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
+import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.FencedLock;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.api.NearCache;
@@ -102,6 +104,21 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     public MapPolicy policy() {
         store.await(false, here -> services.policies().whenKnown(here, UnsafeBytes.wrap(format.prefix)));
         return rule().policy();
+    }
+
+    @Override
+    public DistributedMap<K, V> exemptFromDefaultPolicy() {
+        services.policies().exempt.add(format.name);
+        return this;
+    }
+
+    @Override
+    public FencedLock lockFor(K key) {
+        return coordination().lock(format.lockName(key));
+    }
+
+    Coordination coordination() {
+        return services.coordination();
     }
 
     MapRule rule() {

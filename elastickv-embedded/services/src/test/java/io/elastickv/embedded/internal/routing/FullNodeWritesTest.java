@@ -193,7 +193,15 @@ final class FullNodeWritesTest {
     void aReadExtendsAnEntryWithBothTimesFromTheReserve() {
         MapPolicy policy = MapPolicy.none().withTimeToIdle(Duration.ofHours(8)).withTimeToLive(Duration.ofDays(1));
         var services = new MapServices(
-                null, null, null, null, node.policies(null, Map.of("m", policy)), null, Runnable::run, Runnable::run);
+                null,
+                null,
+                null,
+                null,
+                null,
+                node.policies(null, Map.of("m", policy)),
+                null,
+                Runnable::run,
+                Runnable::run);
         var map = new StoreMap<>(node.store, services, new MapFormat<>("m", Codecs.utf8(), Codecs.bytes()));
         Bytes at = map.storeKey("k");
         fullNodes.set("n1", false);
