@@ -83,6 +83,7 @@ class CallObservationIT {
             assertThat(bean.counter("visits").incrementAndGet()).isOne();
             assertThat(bean.counter("visits").async().get().join()).isOne();
             assertThat(bean.idGenerator("orders").nextId()).isPositive();
+            assertThat(bean.members().list()).containsExactly(node.members().local());
         });
         assertThat(meters.get("elastickv.calls").timers())
                 .extracting(timer -> timer.getId().getTag("operation"))

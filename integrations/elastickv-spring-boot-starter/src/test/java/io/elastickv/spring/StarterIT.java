@@ -86,7 +86,7 @@ class StarterIT {
             assertThat(availability.getLivenessState()).isEqualTo(LivenessState.CORRECT);
             assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.REFUSING_TRAFFIC);
             assertThat(health(first)).isEqualTo("OUT_OF_SERVICE");
-            try (var second = start("b", b, seeds)) {
+            try (var second = start("b", b, seeds, "elastickv.attributes.http.port=80")) {
                 await().atMost(PATIENCE)
                         .until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
                 first.getBean(KeyValueStore.class).put(KEY, KEY);
@@ -101,6 +101,8 @@ class StarterIT {
                                 .containsExactly("rack-1", "rack-1"));
                 assertThat(first.getBean(ElastickvNode.class).cluster().status().machines())
                         .containsEntry("a", "under-a");
+                assertThat(second.getBean(ElastickvNode.class).members().local().attributes())
+                        .containsEntry("http.port", "80");
             }
             await().atMost(PATIENCE).until(() -> health(first).equals("DOWN"));
             assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);

@@ -299,6 +299,16 @@ public final class ChannelRpc implements BatchingRpc {
             }
         }
 
+        @Override
+        public boolean offer(byte[] reply) {
+            if (sent.get() || link == null || link.isClosed()) {
+                reply(reply);
+            } else {
+                sent.set(ChannelRpc.this.send(link, new Item.Reply(id, Item.Reply.OK, ByteBuffer.wrap(reply))));
+            }
+            return sent.get();
+        }
+
         void send(int status, ByteBuffer payload) {
             if (!sent.compareAndSet(false, true)) {
                 return;

@@ -161,6 +161,17 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
             }
         }
 
+        @Override
+        public boolean offer(byte[] reply) {
+            if (get() || link.incarnation != incarnation || !link.isOpen()) {
+                reply(reply);
+            } else if (link.outbox.addResponse(id, incarnation, Frames.STATUS_OK, EncodedMessage.of(reply))) {
+                set(true);
+                channel.send(link);
+            }
+            return get();
+        }
+
         void send(byte status, EncodedMessage m) {
             if (!compareAndSet(false, true)) {
                 return;

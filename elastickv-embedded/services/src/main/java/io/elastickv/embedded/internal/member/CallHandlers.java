@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,10 +40,12 @@ final class CallHandlers {
 
     private static final class Invocation {
         final Bytes argument;
-        final CompletableFuture<MemberReply> reply = new CompletableFuture<>();
+        final Function<MemberReply, CompletableFuture<Boolean>> sender;
+        final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-        Invocation(Bytes argument) {
+        Invocation(Bytes argument, Function<MemberReply, CompletableFuture<Boolean>> sender) {
             this.argument = argument;
+            this.sender = sender;
         }
     }
 
@@ -109,56 +112,73 @@ final class CallHandlers {
         return new MemberReply(status, Bytes.utf8(text.substring(0, Math.min(text.length(), MAX_DESCRIPTION_LENGTH))));
     }
 
-    CompletableFuture<MemberReply> run(MemberRequest request) {
+    /** Runs or refuses a call. The future completes when the sender has finished with the reply. */
+    CompletableFuture<Boolean> run(MemberRequest request, Function<MemberReply, CompletableFuture<Boolean>> sender) {
         Handler handler = handlers.get(request.handler());
         if (handler == null) {
-            return CompletableFuture.completedFuture(Status.NO_HANDLER.reply());
+            return sender.apply(Status.NO_HANDLER.reply());
         }
-        Invocation call = new Invocation(request.body());
+        Invocation call = new Invocation(request.body(), sender);
+        Status refusal = null;
         boolean waits;
         synchronized (this) {
             waits = handler.running == MAX_RUNNING;
             if (closed) {
-                return CompletableFuture.completedFuture(Status.GONE.reply());
+                refusal = Status.GONE;
             } else if (!waits) {
                 handler.running++;
             } else if (handler.waiting.size() < MAX_WAITING && waitingBytes < MAX_WAITING_BYTES) {
                 handler.waiting.add(call);
                 waitingBytes += call.argument.length();
             } else {
-                return CompletableFuture.completedFuture(Status.BUSY.reply());
+                refusal = Status.BUSY;
             }
             accepted.put(call, handler);
         }
-        if (waits) {
+        if (refusal != null) {
+            finish(call, refusal.reply());
+        } else if (waits) {
             // Give up a little before the caller does, so that the caller learns that the handler has not run.
             Runnable cancel =
                     scheduler.after(request.timeoutNanos() / 10 * 9, () -> refuse(handler, call, Status.BUSY));
-            Futures.ignore(call.reply.thenRun(cancel), "cancelling a timer");
+            Futures.ignore(call.ended.thenRun(cancel), "cancelling a timer");
         } else {
             start(handler, call);
         }
-        return call.reply;
+        return call.ended;
     }
 
     private void start(Handler handler, Invocation first) {
         try {
-            threads.execute(() -> work(handler, first, handler.body));
+            threads.execute(() -> work(handler, first));
         } catch (RuntimeException | Error e) { // No thread could be started.
-            work(handler, first, argument -> Status.BUSY.reply());
+            for (Invocation call = first; call != null; call = next(handler)) {
+                finish(call, Status.BUSY.reply());
+            }
         }
     }
 
-    private void work(Handler handler, Invocation first, Function<Bytes, MemberReply> body) {
+    private void work(Handler handler, Invocation first) {
         for (Invocation call = first; call != null; call = next(handler)) {
-            MemberReply reply;
-            try {
-                reply = body.apply(call.argument);
-            } catch (Throwable e) { // Even describing the application's exception can fail.
-                reply = failure(Status.HANDLER_FAILED, e.getClass().getName());
+            finish(call, invoke(handler, call));
+            if (!call.ended.isDone()) {
+                // The handler must not produce results faster than the network takes them.
+                Futures.ignore(
+                        call.ended.thenRun(
+                                () -> Optional.ofNullable(next(handler)).ifPresent(later -> start(handler, later))),
+                        "resuming a handler");
+                return;
             }
+        }
+    }
+
+    private static MemberReply invoke(Handler handler, Invocation call) {
+        try {
+            return handler.body.apply(call.argument);
+        } catch (Throwable e) { // Even describing the application's exception can fail.
+            return failure(Status.HANDLER_FAILED, e.getClass().getName());
+        } finally {
             Thread.interrupted(); // An interrupt that the handler leaves must not affect the reply or the next call.
-            finish(call, reply);
         }
     }
 
@@ -185,10 +205,14 @@ final class CallHandlers {
     }
 
     private void finish(Invocation call, MemberReply reply) {
-        call.reply.complete(reply);
-        synchronized (this) {
-            accepted.remove(call);
-        }
+        Futures.ignore(
+                call.sender.apply(reply).thenRun(() -> {
+                    synchronized (this) {
+                        accepted.remove(call);
+                    }
+                    call.ended.complete(true);
+                }),
+                "sending a result");
     }
 
     /** Refuses the waiting calls and all later ones. The future completes when the running calls have ended. */
@@ -199,6 +223,6 @@ final class CallHandlers {
             unfinished = new LinkedHashMap<>(accepted);
         }
         unfinished.forEach((call, handler) -> refuse(handler, call, Status.GONE));
-        return Futures.all(unfinished.keySet().stream().map(call -> call.reply));
+        return Futures.all(unfinished.keySet().stream().map(call -> call.ended));
     }
 }

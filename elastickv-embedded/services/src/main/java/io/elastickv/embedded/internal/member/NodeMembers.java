@@ -14,11 +14,13 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.codec.ByteReader;
-import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -58,6 +60,7 @@ public final class NodeMembers implements Members {
     private final MemberLinks links;
     private final MemberList list;
     private final CallHandlers handlers;
+    private final Replies replies;
     private final OutgoingCalls calls;
     private final List<MemberListener> listeners = new CopyOnWriteArrayList<>();
 
@@ -78,24 +81,26 @@ public final class NodeMembers implements Members {
             calls.tableChanged(table);
             listeners.forEach(MemberListener::catchUp);
         });
+        this.replies = new Replies(store.scheduler(), store::hasEnded, MemoryLimits.HERE.pendingBytes());
         host.rpc()
                 .register(
                         RpcMethods.MEMBER,
-                        (from, payload, responder) -> Futures.ignore(
-                                answer(ByteReader.decode("a request to a member", payload, MemberRequest::read))
-                                        .thenAccept(reply -> responder.reply(ByteWriter.encode(reply))),
-                                "answering a member"));
+                        (from, payload, responder) -> Futures.ignore(answer(payload, responder), "answering a member"));
     }
 
-    private CompletableFuture<MemberReply> answer(MemberRequest request) {
+    private CompletableFuture<Boolean> answer(ByteBuffer payload, Responder responder) {
+        MemberRequest request = ByteReader.decode("a request to a member", payload, MemberRequest::read);
+        long deadlineNanos = store.nanoTime() + request.timeoutNanos();
+        Function<MemberReply, CompletableFuture<Boolean>> sender =
+                reply -> replies.send(responder, reply, deadlineNanos);
         if (!request.node().equals(host.name())) {
-            return links.sendDirectly(request);
+            return links.sendDirectly(request).thenCompose(sender);
         } else if (request.kind() != MemberRequest.Kind.CALL) {
-            return list.answer(request);
+            return list.answer(request).thenCompose(sender);
         }
         return list.hasId(request.memberId())
-                ? handlers.run(request)
-                : CompletableFuture.completedFuture(MemberReply.Status.GONE.reply());
+                ? handlers.run(request, sender)
+                : sender.apply(MemberReply.Status.GONE.reply());
     }
 
     @Override

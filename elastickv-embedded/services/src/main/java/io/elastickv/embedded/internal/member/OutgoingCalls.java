@@ -117,8 +117,8 @@ final class OutgoingCalls {
                 new MemberCall.HandlerException(
                         subject + "the handler failed: " + reply.body().toUtf8());
             case NO_ANSWER ->
-                new OutcomeUnknownException(
-                        subject + "the call timed out, or the member was lost; the handler may have run");
+                new OutcomeUnknownException(subject
+                        + "no result arrived before the timeout or a network failure; the handler may have run");
             case OK -> throw new IllegalArgumentException("the call has not failed");
         };
     }

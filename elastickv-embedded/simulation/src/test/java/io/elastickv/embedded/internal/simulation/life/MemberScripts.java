@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.ClusterMember;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.MeetingPlaceWait;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -87,6 +89,35 @@ interface MemberScripts {
                 life.heal();
                 assertThat(history.awaitAgreement()).doesNotContain(old).startsWith(staying.get(0), staying.get(1));
             }
+        });
+    }
+
+    @Test
+    default void aWaitingCallIsRefusedAtItsTimeoutOrAtACloseWhileRunningCallsFinish() {
+        onVolumes(Founding.SEEDS, life -> {
+            life.isIdle = true;
+            life.network.fixDelay(MILLI);
+            Instance caller = life.startSettled(3).get(0);
+            Instance callee = life.instances.get(1);
+            List<Long> runs = new ArrayList<>();
+            callee.tell(node -> echo(node).handle(number -> {
+                runs.add(number);
+                callee.pause(3_000);
+                return number;
+            }));
+            ClusterMember target = callee.ask(node -> node.members().local());
+            var running = caller.ask(node ->
+                    Stream.generate(() -> echo(node).on(target, 1L)).limit(32).toList());
+            life.pass(500 * MILLI);
+            var impatient = caller.ask(
+                    node -> echo(node).withTimeout(Duration.ofSeconds(1)).on(target, 2L));
+            var patient = caller.ask(node -> echo(node).on(target, 3L));
+            life.pass(2 * SECOND);
+            life.stopAndWait(List.of(callee));
+            assertThatThrownBy(() -> impatient.getNow(0L)).hasCauseInstanceOf(OverloadedException.class);
+            assertThatThrownBy(() -> patient.getNow(0L)).hasCauseInstanceOf(UnavailableException.class);
+            assertThat(running).map(result -> result.getNow(0L)).isEqualTo(runs);
+            assertThat(list(caller)).doesNotContain(target);
         });
     }
 

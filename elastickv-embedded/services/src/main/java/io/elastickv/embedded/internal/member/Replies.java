@@ -1,0 +1,51 @@
+package io.elastickv.embedded.internal.member;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.Scheduler;
+import io.elastickv.embedded.internal.transport.Responder;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/** Holds replies back while the network is busy, because a caller cannot repeat a call. Thread-safe. */
+final class Replies {
+    private static final long RETRY_NANOS = 5_000_000L;
+
+    private final Scheduler scheduler;
+    private final BooleanSupplier nodeHasEnded;
+    private final long maxBytes;
+    private final AtomicLong heldBytes = new AtomicLong();
+
+    Replies(Scheduler scheduler, BooleanSupplier nodeHasEnded, long maxBytes) {
+        this.scheduler = scheduler;
+        this.nodeHasEnded = nodeHasEnded;
+        this.maxBytes = maxBytes;
+    }
+
+    /** Returns a future that completes when the reply has been sent or dropped, and that never fails. */
+    CompletableFuture<Boolean> send(Responder responder, MemberReply reply, long deadlineNanos) {
+        return Futures.guarded(() -> {
+                    byte[] bytes = ByteWriter.encode(reply);
+                    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+                    boolean mayWait = heldBytes.addAndGet(bytes.length) <= maxBytes;
+                    offer(responder, bytes, mayWait ? deadlineNanos : scheduler.nanoTime(), ended);
+                    return ended.whenComplete((done, failure) -> heldBytes.addAndGet(-bytes.length));
+                })
+                .exceptionally(failure -> false);
+    }
+
+    private void offer(Responder responder, byte[] bytes, long deadlineNanos, CompletableFuture<Boolean> ended) {
+        try {
+            if (scheduler.nanoTime() - deadlineNanos >= 0 || nodeHasEnded.getAsBoolean()) {
+                responder.reply(bytes);
+            } else if (!responder.offer(bytes)) {
+                scheduler.after(RETRY_NANOS, () -> offer(responder, bytes, deadlineNanos, ended));
+                return;
+            }
+            ended.complete(true);
+        } catch (RuntimeException | Error e) {
+            ended.completeExceptionally(e);
+        }
+    }
+}
