@@ -246,6 +246,7 @@
                                         <include>io/elastickv/embedded/it/store/JdkContractsIT.java</include>
                                         <include>io/elastickv/embedded/it/store/MapPolicyIT.java</include>
                                         <include>io/elastickv/embedded/it/store/MapsIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/SecondaryIndexIT.java</include>
                                         <include>io/elastickv/embedded/it/transaction/CommitProtocolIT.java</include>
                                         <include>io/elastickv/embedded/it/transaction/ConcurrentSnapshotsIT.java</include>
                                         <include>io/elastickv/embedded/it/transaction/ExecutorIT.java</include>

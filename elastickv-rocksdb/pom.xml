@@ -180,6 +180,7 @@
                                         <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
                                         <include>io/elastickv/embedded/it/store/KeyLeasesIT.java</include>
                                         <include>io/elastickv/embedded/it/store/MapsIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/SecondaryIndexIT.java</include>
                                         <include>io/elastickv/embedded/it/store/SetsIT.java</include>
                                         <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
                                         <include>io/elastickv/embedded/it/watch/WatchIT.java</include>

@@ -351,6 +351,38 @@ public interface DistributedMap<K, V> {
     }
 
     /**
+     * Declares an index with at most one term per entry. Declare the index on every instance when the instance starts.
+     * This method sends no request: the node indexes its replicas in the background, and keeps the index until the node
+     * is closed. Declaring the same index again reuses it.
+     *
+     * @param <T> the type of the terms
+     * @param name the name of the index within this map, of 1 to 256 characters
+     * @param terms encodes the terms; equal terms must have equal bytes
+     * @param term computes the term of a value, or returns null to leave the entry out
+     * @return a query for all entries that have a term, which can be narrowed
+     * @throws InvalidRequestException if the name is invalid, or the map already has 32 indexes on this node
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <T> MapIndex<T, K, V> index(String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends T> term) {
+        throw new UnsupportedOperationException("index");
+    }
+
+    /**
+     * Declares an index with any number of terms per entry, such as tags. Otherwise works like {@link #index}.
+     *
+     * @param <T> the type of the terms
+     * @param name the name of the index within this map
+     * @param terms encodes each term
+     * @param allTerms computes the terms of a value; nulls and duplicates are ignored
+     * @return a query for all entries that have a term, which can be narrowed
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <T> MapIndex<T, K, V> multiIndex(
+            String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends Collection<? extends T>> allTerms) {
+        throw new UnsupportedOperationException("multiIndex");
+    }
+
+    /**
      * Reads a consistent snapshot of all entries. The snapshot contains either all or none of the changes that a
      * transaction made to this map. This method is as expensive as {@link Backups#scan}.
      *

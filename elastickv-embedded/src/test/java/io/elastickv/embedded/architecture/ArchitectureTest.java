@@ -60,6 +60,7 @@ final class ArchitectureTest {
             "backup",
             "meeting",
             "map",
+            "index",
             "eviction",
             "memory",
             "inventory",

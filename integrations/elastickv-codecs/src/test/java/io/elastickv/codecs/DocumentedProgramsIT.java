@@ -72,6 +72,7 @@ class DocumentedProgramsIT {
         "collections,1",
         "queues,1",
         "ranges,1",
+        "indexes,1",
         "watch,1",
         "topics,1",
         "counters,1",

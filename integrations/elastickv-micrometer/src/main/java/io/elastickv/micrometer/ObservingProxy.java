@@ -13,6 +13,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Functions;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.MapIndex;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.SlotView;
@@ -62,6 +63,8 @@ record ObservingProxy(
             Map.entry(AsyncSlotView.class, "slot."),
             Map.entry(KeyRange.class, "range."),
             Map.entry(AsyncKeyRange.class, "range."),
+            Map.entry(MapIndex.class, "index."),
+            Map.entry(MapIndex.Async.class, "index."),
             Map.entry(DistributedSet.class, "set."),
             Map.entry(DistributedSet.Async.class, "set."),
             Map.entry(DistributedSortedSet.class, "sortedSet."),

@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.hidden.PageSweeper;
 import io.elastickv.embedded.internal.hidden.StoreInternals;
+import io.elastickv.embedded.internal.index.NodeIndexes;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.lock.NodeCoordination;
 import io.elastickv.embedded.internal.lock.SessionExpiry;
@@ -106,6 +107,7 @@ public final class NodeServices {
     private final BackupService backups;
     private final ChangePolls polls;
     private final MapServices maps;
+
     private final Resolver resolver;
     private final Inventory inventory;
     private volatile @Nullable MemoryGuard memory;
@@ -162,6 +164,19 @@ public final class NodeServices {
                 config.environment().join(policyUpdates.afterImport());
             }
         });
+        NodeIndexes indexes = new NodeIndexes(new NodeIndexes.Host(
+                self,
+                context.router(),
+                context.rpc(),
+                background,
+                context.threads().callbacks(),
+                context.threads().readers(),
+                () -> context.shards().values().stream()
+                        .map(LocalShard::endpoint)
+                        .toList(),
+                () -> Optional.ofNullable(memory)
+                        .map(MemoryGuard::usedHeapFraction)
+                        .orElse(0.0)));
         this.coordination = new NodeCoordination(
                 self,
                 store,
@@ -176,7 +191,7 @@ public final class NodeServices {
                 policies,
                 policyUpdates,
                 threads,
-                application.bodies());
+                application.bodies(), indexes);
         NodeFunctions nodeFunctions = new NodeFunctions(
                 self, store, context.router(), context.rpc(), executor, application.bodies(), this::mapOf);
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());

@@ -188,6 +188,9 @@ public final class RpcMethods {
     /** Asks a node how many more bytes caches may store. */
     public static final int CACHE_ROOM = 55;
 
+    /** Searches the secondary indexes of a node's replicas. */
+    public static final int INDEX_QUERY = 47;
+
     /** Asks a replica to grant, extend or take back a key lease. */
     public static final int KEY_LEASE = 52;
 

@@ -138,6 +138,9 @@ public enum ClusterFeature {
     /** Key leases on nodes without a replica, and read leases on learners. */
     KEY_LEASES(6),
 
+    /** Every node answers queries of secondary indexes. Before that, a caller scans the shards of older nodes. */
+    INDEXES(6),
+
     /** The second format of the shipped log's head, which keeps earlier bases and the periods that they cover. */
     LOG_HISTORY(6),
 

@@ -215,6 +215,13 @@ public final class MemoryGuard {
         return full ? 1 : (double) usage.usedBytes() / usage.limitBytes().orElse(Long.MAX_VALUE);
     }
 
+    /** Returns the used fraction of the heap that stored data and indexes may occupy. Any thread may call this. */
+    public double usedHeapFraction() {
+        return processBytes == null
+                ? (double) (storedBytes.getAsLong() - droppableBytes) / limitBytes
+                : (double) storedOnHeap.getAsLong() / heapBytes;
+    }
+
     /** Returns how much more data the node can take before it is full. Any thread may call this. */
     public MemoryRoom room() {
         return disk != null ? disk.room() : room(droppableBytes);
@@ -302,7 +309,8 @@ public final class MemoryGuard {
     private @Nullable String reachedLimit(long stored) {
         if (disk != null) {
             return reaches(stored, limitBytes)
-                    ? "The entries are stored on disk, but per-map counters, locks and transactions have filled the "
+                    ? "The entries are stored on disk, but indexes, per-map counters, locks and transactions have"
+                            + " filled the "
                             + (limitBytes >> 20)
                             + " MiB of the heap that data may use. Use fewer maps, add nodes, or"
                             + " raise -Xmx and memoryLimit."
@@ -321,7 +329,7 @@ public final class MemoryGuard {
                     + " container.";
         }
         return reaches(storedOnHeap.getAsLong(), heapBytes)
-                ? "The entries are stored off heap, but per-map counters and other data that stays on the"
+                ? "The entries are stored off heap, but indexes, per-map counters and other data that stays on the"
                         + " heap have filled the "
                         + (heapBytes >> 20) + " MiB of the heap that data may use. Use fewer maps, add nodes, or"
                         + " raise -Xmx."

@@ -21,15 +21,14 @@ import java.util.zip.CRC32C;
  * that was made for another partition, map or direction is therefore rejected. Even a forged cursor cannot point
  * outside the range, because decoding always puts the range's own prefix in front of the key.
  */
-final class RangeCursor {
+public final class RangeCursor {
 
     private static final byte VERSION = 1;
     private static final int OVERHEAD_BYTES = 1 + Integer.BYTES;
-    private static final int MAX_CHARACTERS = 2 * Limits.MAX_KEY_BYTES;
 
     private RangeCursor() {}
 
-    static String encode(byte[] prefix, boolean reverse, byte[] key) {
+    public static String encode(byte[] prefix, boolean reverse, byte[] key) {
         int length = key.length - prefix.length;
         ByteBuffer cursor = ByteBuffer.allocate(OVERHEAD_BYTES + length)
                 .put(VERSION)
@@ -40,7 +39,12 @@ final class RangeCursor {
 
     /** Returns the stored key after which the next page starts. */
     static byte[] decode(byte[] prefix, boolean reverse, String cursor) {
-        if (cursor.length() > MAX_CHARACTERS) {
+        return decode(prefix, reverse, cursor, Limits.MAX_KEY_BYTES);
+    }
+
+    /** Decodes a position that has at most {@code maxBytes}, including the prefix. */
+    public static byte[] decode(byte[] prefix, boolean reverse, String cursor, int maxBytes) {
+        if (cursor.length() > 2 * maxBytes) {
             throw invalid();
         }
         byte[] bytes;
@@ -50,7 +54,7 @@ final class RangeCursor {
             throw invalid();
         }
         int length = bytes.length - OVERHEAD_BYTES;
-        if (length < 0 || bytes[0] != VERSION || prefix.length + length > Limits.MAX_KEY_BYTES) {
+        if (length < 0 || bytes[0] != VERSION || prefix.length + length > maxBytes) {
             throw invalid();
         }
         byte[] key = ByteBuffer.allocate(prefix.length + length)
@@ -72,6 +76,6 @@ final class RangeCursor {
 
     static InvalidRequestException invalid() {
         return ApiMapping.invalid("The cursor does not belong to this range. Pass the nextCursor() of a page of the"
-                + " same partition or map in the same direction, or pass null to read the first page.");
+                + " same partition, map or index in the same direction, or pass null to read the first page.");
     }
 }

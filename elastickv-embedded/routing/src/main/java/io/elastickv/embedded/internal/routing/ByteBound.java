@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Limits the number of bytes that are held in memory at the same time. A reservation of any size succeeds if no other
  * bytes are reserved. This class is thread-safe.
  */
-final class ByteBound {
+public final class ByteBound {
 
     private final long maxBytes;
     private final AtomicLong held = new AtomicLong();

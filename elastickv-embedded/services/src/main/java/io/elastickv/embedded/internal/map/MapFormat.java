@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.map;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
+import io.elastickv.api.MapIndex;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
@@ -10,6 +11,7 @@ import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.RangeFormat;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.index.IndexDefinition;
 import io.elastickv.embedded.internal.watch.Decoder;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -71,6 +73,11 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
                 .put(prefix)
                 .put(encoded)
                 .array());
+    }
+
+    <T> IndexDefinition<T, K, V> index(
+            String index, Codec<T> terms, MapIndex.Extractor<? super V, ?> function, boolean multiple) {
+        return new IndexDefinition<>(name, index, this, values, terms, function, multiple);
     }
 
     /** Returns the format of the map's key ranges, provided that the key codec preserves order. */

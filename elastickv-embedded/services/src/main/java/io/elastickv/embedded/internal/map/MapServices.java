@@ -5,6 +5,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Coordination;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
+import io.elastickv.embedded.internal.index.NodeIndexes;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.util.concurrent.Executor;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param policyUpdates changes the policies
  * @param threads the node's own threads, which the application cannot block
  * @param functions runs the functions of asynchronous computations that had to wait in a queue
+ * @param indexes the secondary indexes that the application has declared on this node
  */
 public record MapServices(
         ChangePolls polls,
@@ -32,7 +34,8 @@ public record MapServices(
         MapPolicies policies,
         PolicyUpdates policyUpdates,
         Executor threads,
-        Executor functions) {
+        Executor functions,
+        NodeIndexes indexes) {
 
     /** Returns the map that contains a key of the store, or null if no map can contain the key. */
     public @Nullable StoreMap<Bytes, Bytes> mapOf(Store store, Bytes storeKey) {

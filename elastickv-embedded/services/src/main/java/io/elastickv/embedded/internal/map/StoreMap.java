@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.map;
 import io.elastickv.api.AsyncDistributedMap;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
 import io.elastickv.api.Condition;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
@@ -10,6 +11,7 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.KeyRange;
+import io.elastickv.api.MapIndex;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.NearCacheOptions;
@@ -412,6 +414,17 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     @Override
     public KeyRange<K, V> range() {
         return new StoreRange<>(store, new MapRangeSource(), format.ordered());
+    }
+
+    @Override
+    public <T> MapIndex<T, K, V> index(String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends T> term) {
+        return services.indexes().declare(store, format.index(name, terms, term, false));
+    }
+
+    @Override
+    public <T> MapIndex<T, K, V> multiIndex(
+            String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends Collection<? extends T>> allTerms) {
+        return services.indexes().declare(store, format.index(name, terms, allTerms, true));
     }
 
     @Override

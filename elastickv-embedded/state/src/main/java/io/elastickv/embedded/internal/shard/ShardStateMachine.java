@@ -82,6 +82,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     private final AtomicLong appliedIndex = new AtomicLong();
     private final OwnershipExecutor ownership;
+    private final MapChanges mapChanges = new MapChanges();
 
     /**
      * Creates a state machine to which no entry has been applied.
@@ -100,6 +101,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         this.meter = new LoadMeter(owned.first(), owned.last());
         this.state = new AppliedState(epoch, owned, store, new SessionTable(limits), meter, 0, null, null);
         this.ownership = new OwnershipExecutor(this, meter, SplitHost.NONE);
+        publish(state, false);
     }
 
     /**
@@ -113,6 +115,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         this.state = state;
         this.appliedIndex.set(index);
         this.ownership = new OwnershipExecutor(this, meter, parent.ownership.host());
+        publish(state, false);
     }
 
     /** Creates a state machine with a new, empty store for the given slots. */
@@ -390,7 +393,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
         AppliedState old = state;
         old.system.waiters.wakeAll();
-        state = loaded.take(meter);
+        publish(loaded.take(meter), false);
         // Publish the index after the state, so that a read that waits for this index sees the new state.
         appliedIndex.setRelease(loaded.index());
         String why = "the state was replaced by the checkpoint at index " + loaded.index();
@@ -444,7 +447,16 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     /** Replaces the current state. Must be called on the apply thread. */
     void replaceState(AppliedState next) {
         state.system.waiters.wakeAll();
-        state = next;
+        publish(next, true);
+    }
+
+    private void publish(AppliedState next, boolean keepsEntries) {
+        mapChanges.replaceState(next, keepsEntries, () -> state = next);
+    }
+
+    /** Returns the source of changes for secondary indexes. May be called from any thread. */
+    public MapChanges mapChanges() {
+        return mapChanges;
     }
 
     /**

@@ -21,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a shard's store and observes all writes. Every write of the shard passes through the wrapper, so no command can
- * bypass it. The wrapper has three tasks:
+ * bypass it. The wrapper has four tasks:
  *
  * <ul>
  *   <li>While a merge copies slots from this shard, the wrapper records which keys change (ADR 0041).
  *   <li>While a merge copies slots to this shard, the wrapper keeps {@link #clear} from deleting the copied entries.
  *   <li>While transactions read from the replica, the wrapper feeds the {@link ChangeJournal}.
+ *   <li>While a map has an index, the wrapper feeds the {@link MapChanges}.
  * </ul>
  */
 final class TrackedStore implements ShardStore {
@@ -47,6 +48,8 @@ final class TrackedStore implements ShardStore {
 
     /** The journal that records all changes, or null if no transaction has read recently. */
     private @Nullable ChangeJournal journal;
+
+    private MapChanges indexed = new MapChanges();
 
     private TrackedStore(ShardStore store) {
         this.store = store;
@@ -81,6 +84,10 @@ final class TrackedStore implements ShardStore {
         journal = newJournal;
     }
 
+    void noteIn(MapChanges changes) {
+        indexed = changes;
+    }
+
     /** Records that a transaction has locked a key for writing. */
     public void locked(byte[] key) {
         if (journal != null) {
@@ -105,6 +112,7 @@ final class TrackedStore implements ShardStore {
     @Override
     public void endWrite(int slot) {
         store.endWrite(slot);
+        indexed.endBatch();
         ChangedKeys changes = batchChanges;
         if (changes != null) {
             batch.forEach(change -> change.accept(changes));
@@ -117,6 +125,9 @@ final class TrackedStore implements ShardStore {
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
         store.put(slot, key, value, version, expiresAtMillis);
         changed(key, value.length);
+        if (indexed.isActive()) {
+            indexed.written(slot, key, value, expiresAtMillis);
+        }
         if (journal != null) {
             journal.written(slot, key);
         }
@@ -125,6 +136,9 @@ final class TrackedStore implements ShardStore {
     @Override
     public void setExpiry(int slot, byte[] key, long expiresAtMillis) {
         store.setExpiry(slot, key, expiresAtMillis);
+        if (indexed.isActive()) {
+            indexed.note(key, new MapChanges.ExpirySet(slot, key, expiresAtMillis), 0);
+        }
         if (journal != null) {
             journal.expiryChanged(slot, key);
         }
@@ -139,6 +153,9 @@ final class TrackedStore implements ShardStore {
         long old = store.remove(slot, key);
         if (old != ABSENT) {
             changed(key, 0);
+            if (indexed.isActive()) {
+                indexed.note(key, new MapChanges.StaleKey(slot, key), 0);
+            }
             if (journal != null) {
                 journal.removed(slot, key);
             }
@@ -155,6 +172,7 @@ final class TrackedStore implements ShardStore {
     @Override
     public void removeRange(int slot, KeyInterval interval) {
         store.removeRange(slot, interval);
+        indexed.removed(slot, interval);
         if (journal != null) {
             journal.removed(slot, interval);
         }
@@ -178,6 +196,7 @@ final class TrackedStore implements ShardStore {
                 }
             }
         }
+        indexed.cleared();
         // If a merge is copying this store to another shard, the data sent so far is now obsolete. Stop reporting
         // changes to the merge, which makes it start over. Starting over is cheap because the store has just been
         // cleared, whereas continuing would mean sending a deletion for every slot.

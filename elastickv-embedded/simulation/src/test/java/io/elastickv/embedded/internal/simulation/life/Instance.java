@@ -26,9 +26,11 @@ import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.node.replica.NodeParts;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.LeasedReads;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.simulation.RouterReads;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import io.elastickv.embedded.internal.simulation.process.SimulatedProcess;
@@ -396,7 +398,7 @@ final class Instance extends SimulatedProcess {
             return type.cast(new NodeParts.Ports(
                     ports.core(),
                     life.messages.observe(this, ports.transport()),
-                    life.keyLeases.adapt(ports.machine()),
+                    life.keyLeases.adapt(observed(ports.machine())),
                     ports.snapshots(),
                     ports.listener()));
         } else if (part instanceof LeasedReads.Limit) {
@@ -405,6 +407,19 @@ final class Instance extends SimulatedProcess {
             assembled.withheldCommits().limitWith(stored -> stored);
         }
         return part instanceof LogLimits ? type.cast(life.logLimits) : part;
+    }
+
+    private StateMachine observed(StateMachine real) {
+        Consumer<ShardStateMachine> observer = life.afterApply;
+        return observer == null
+                ? real
+                : KeyLeaseFaults.proxy(StateMachine.class, (unused, method, arguments) -> {
+                    Object result = method.invoke(real, arguments);
+                    if (method.getName().equals("apply")) {
+                        observer.accept((ShardStateMachine) real);
+                    }
+                    return result;
+                });
     }
 
     @Override
@@ -432,6 +447,7 @@ final class Instance extends SimulatedProcess {
         if (method == RpcMethods.MEMBER) {
             life.messages.aboutMembers.merge(this, 1, Integer::sum);
         }
+        life.messages.indexQueries += method == RpcMethods.INDEX_QUERY ? 1 : 0;
         life.messages.aboutLeases += method == RpcMethods.NODE_LEASE ? 1 : 0;
         if (method == RpcMethods.LOG_SURVEY && life.chance(20)) {
             // Few calls would otherwise coincide with a cut.

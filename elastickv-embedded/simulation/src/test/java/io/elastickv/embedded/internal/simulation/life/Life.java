@@ -7,6 +7,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import io.elastickv.embedded.internal.simulation.process.VirtualNetwork;
 import io.elastickv.embedded.internal.simulation.process.VirtualThreads;
@@ -80,6 +81,10 @@ final class Life {
     final Set<String> readyZones = new HashSet<>();
 
     BiConsumer<Moment, Instance> onMoment = (moment, instance) -> {};
+
+    /** Runs after each command that a new replica applies, or is null. */
+    @Nullable
+    Consumer<ShardStateMachine> afterApply;
 
     /** Whether every new replica needs a snapshot, as if its shard were large. */
     boolean hasLargeShards;

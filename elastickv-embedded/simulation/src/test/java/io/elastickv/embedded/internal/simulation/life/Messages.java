@@ -15,6 +15,8 @@ final class Messages {
     /** The renewals of node leases, and the messages about grants. */
     long aboutLeases;
 
+    long indexQueries;
+
     /** The append requests of the shards, which include the heartbeats. A quiescent shard sends none. */
     long appends;
 

@@ -24,6 +24,11 @@ public abstract class Page {
         return new HeapPage(new StoredBytes.Account());
     }
 
+    /** Returns an empty page on the heap whose memory counts in the given account. */
+    public static Page onHeap(StoredBytes.Account account) {
+        return new HeapPage(account);
+    }
+
     /** Returns the number of bytes in the page. */
     public final int length() {
         return length;

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Reads may run concurrently with each other, but not with a write.
  */
-final class KeyTree {
+public final class KeyTree {
 
     /** Provides pages and learns how much memory they use. */
-    interface Pages {
+    public interface Pages {
 
         Page newPage();
 
@@ -87,17 +87,24 @@ final class KeyTree {
     }
 
     private final Pages pages;
+    private final int maxLeafKeys;
     private @Nullable Node root;
 
     KeyTree(Pages pages) {
+        this(pages, MAX_LEAF_KEYS);
+    }
+
+    /** Creates a tree with smaller leaves, which are faster to search but need more heap. */
+    public KeyTree(Pages pages, int maxLeafKeys) {
+        this.maxLeafKeys = maxLeafKeys;
         this.pages = pages;
     }
 
-    long size() {
+    public long size() {
         return root == null ? 0 : root.size;
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return root == null;
     }
 
@@ -127,7 +134,7 @@ final class KeyTree {
         return rank + (position >= 0 ? position : -position - 1);
     }
 
-    long count(KeyInterval interval) {
+    public long count(KeyInterval interval) {
         return Math.max(0, rank(interval.to()) - rank(interval.from()));
     }
 
@@ -135,7 +142,7 @@ final class KeyTree {
      * Returns the first {@code limit} keys of an interval in ascending order. If {@code reverse} is true, returns the
      * last {@code limit} keys in descending order instead. Returns fewer keys if the interval has fewer.
      */
-    List<byte[]> keys(KeyInterval interval, boolean reverse, int limit) {
+    public List<byte[]> keys(KeyInterval interval, boolean reverse, int limit) {
         if (reverse) {
             long to = rank(interval.to());
             List<byte[]> keys = slice(Math.max(rank(interval.from()), to - limit), to);
@@ -190,7 +197,7 @@ final class KeyTree {
     }
 
     /** Inserts a key and returns true, or returns false if the tree already contains the key. */
-    boolean add(byte[] key) {
+    public boolean add(byte[] key) {
         Node top = root == null ? new Leaf(pages.newPage()) : root;
         if (!add(top, key)) {
             return false;
@@ -226,7 +233,7 @@ final class KeyTree {
     /** If a node is too large, moves its upper half to a new node and returns the new node. Otherwise, returns null. */
     private @Nullable Node divideIfLarge(Node node) {
         if (node instanceof Leaf leaf) {
-            if (leaf.size <= MAX_LEAF_KEYS && (leaf.page.length() <= MAX_LEAF_BYTES || leaf.size < MIN_DIVIDED_KEYS)) {
+            if (leaf.size <= maxLeafKeys && (leaf.page.length() <= MAX_LEAF_BYTES || leaf.size < MIN_DIVIDED_KEYS)) {
                 return null;
             }
             List<byte[]> keys = leaf.keys();
@@ -249,7 +256,7 @@ final class KeyTree {
     }
 
     /** Removes a key and returns true, or returns false if the tree does not contain the key. */
-    boolean remove(byte[] key) {
+    public boolean remove(byte[] key) {
         boolean removed = root != null && remove(root, key);
         shortenRoot();
         return removed;
@@ -286,7 +293,7 @@ final class KeyTree {
         Node left = parent.children.get(index - 1);
         Node right = parent.children.get(index);
         if (left instanceof Leaf lower && right instanceof Leaf upper) {
-            if (lower.size + upper.size > MAX_LEAF_KEYS / 2
+            if (lower.size + upper.size > maxLeafKeys / 2
                     || lower.page.length() + upper.page.length() > MAX_LEAF_BYTES / 2) {
                 return false;
             }
@@ -336,7 +343,7 @@ final class KeyTree {
             }
             level = parents;
         }
-        KeyTree removed = new KeyTree(pages);
+        KeyTree removed = new KeyTree(pages, maxLeafKeys);
         removed.root = level.isEmpty() ? null : level.get(0);
         return removed;
     }

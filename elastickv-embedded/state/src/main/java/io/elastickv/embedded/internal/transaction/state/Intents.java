@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -239,6 +240,20 @@ public final class Intents {
                 .filter(step -> step instanceof Command.Expire)
                 .map(step -> new ByteKey(step.key()))
                 .collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns a condition that is true once the present intents that change keys with a prefix have ended. Any thread
+     * may call this method and test the condition.
+     */
+    public BooleanSupplier endOfWritesTo(byte[] prefix) {
+        if (isEmpty()) {
+            return () -> true;
+        }
+        List<HeldIntent> writers = intents.all();
+        writers.removeIf(held -> held.intent.batch().steps().stream()
+                .noneMatch(step -> !(step instanceof Command.Get) && ReservedKeys.startsWith(step.key(), prefix)));
+        return () -> writers.stream().noneMatch(held -> held.equals(held(held.intent.id(), held.intent.slot())));
     }
 
     /** Returns all intents of the shard, in an order that is the same on every replica. */

@@ -1,0 +1,267 @@
+package io.elastickv.embedded.internal.index;
+
+import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.index.IndexProtocol.IndexId;
+import io.elastickv.embedded.internal.index.IndexProtocol.Sample;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.MapChanges;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.StateDiscardedException;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Maintains one index for all replicas of a node, on at most one thread at a time. Thread-safe. */
+final class IndexWorker {
+
+    private static final Logger LOG = LoggerFactory.getLogger(IndexWorker.class);
+
+    /** Changes gather for this time, unless a query needs them. */
+    private static final long GATHER_NANOS = 20_000_000;
+
+    /** A build stops before it fills the node. */
+    private static final double MAX_HEAP_USE_OF_BUILD = 0.98;
+
+    /** A complete index survives on a full node, which refuses the writes that would enlarge the index. */
+    private static final double MAX_HEAP_USE = 1.15;
+
+    private static final int BYTES_PER_CHECK = 64 << 10;
+    private static final int SAMPLES = 16;
+    private static final int MAX_SAMPLE_BYTES = 8 << 10;
+
+    /** Distinguishes this worker from the worker of an earlier process with the same name. */
+    final long id;
+
+    final WatchedFunction function;
+    private final IndexDefinition<?, ?, ?> definition;
+    private final NodeIndexes.Host host;
+    private final AtomicLong freeBacklogBytes;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private final AtomicBoolean gathering = new AtomicBoolean();
+    private final AtomicReferenceArray<@Nullable Sample> samples = new AtomicReferenceArray<>(SAMPLES);
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
+
+    /** Replaced on each change, under this object's lock. */
+    private volatile Map<ShardStateMachine, ReplicaIndex> replicas = Map.of();
+
+    private volatile boolean wanted;
+    private volatile boolean lacksRoom;
+    private volatile long nextBuildNanos;
+    private int failedBuilds;
+    private int nextSample;
+    private long uncheckedBytes;
+
+    IndexWorker(IndexDefinition<?, ?, ?> definition, NodeIndexes.Host host, AtomicLong freeBacklogBytes) {
+        this.definition = definition;
+        this.host = host;
+        this.freeBacklogBytes = freeBacklogBytes;
+        this.function = new WatchedFunction(definition);
+        this.id = host.store().scheduler().randomId();
+    }
+
+    /** Returns whether the last attempt to index all replicas ran out of memory. */
+    boolean lacksRoom() {
+        return lacksRoom;
+    }
+
+    /** Returns a replica's index, which may be new. Returns null during the pause after a lack of memory. */
+    @Nullable
+    ReplicaIndex indexOf(ShardEndpoint replica) {
+        ReplicaIndex index = replicas.get(replica.stateMachine());
+        return index != null ? index : open(replica);
+    }
+
+    private synchronized @Nullable ReplicaIndex open(ShardEndpoint replica) {
+        ShardStateMachine machine = replica.stateMachine();
+        if (!replicas.containsKey(machine) && (!lacksRoom || host.store().nanoTime() - nextBuildNanos >= 0)) {
+            ReplicaIndex index = new ReplicaIndex(machine, definition.prefix, freeBacklogBytes, this::wakeSoon);
+            Map<ShardStateMachine, ReplicaIndex> more = new LinkedHashMap<>(replicas);
+            more.put(machine, index);
+            replicas = more;
+            replica.group().loop().executeUnlessEnded(index.changes::start);
+        }
+        return replicas.get(machine);
+    }
+
+    /** Indexes exactly the given replicas from now on, and replaces the indexes that have failed. */
+    void follow(List<ShardEndpoint> current) {
+        Set<ShardStateMachine> kept =
+                current.stream().map(ShardEndpoint::stateMachine).collect(Collectors.toSet());
+        Map<ShardStateMachine, ReplicaIndex> before;
+        Map<ShardStateMachine, ReplicaIndex> after;
+        synchronized (this) {
+            before = replicas;
+            after = new LinkedHashMap<>(before);
+            after.entrySet()
+                    .removeIf(entry ->
+                            !kept.contains(entry.getKey()) || entry.getValue().isClosed());
+            replicas = after;
+        }
+        before.forEach((machine, index) -> {
+            if (after.containsKey(machine)) {
+                index.releaseWaiters();
+            } else {
+                index.close();
+            }
+        });
+        current.forEach(this::indexOf);
+    }
+
+    List<Sample> samples() {
+        return IntStream.range(0, SAMPLES)
+                .mapToObj(samples::get)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    private void wakeSoon() {
+        if (!gathering.get() && gathering.compareAndSet(false, true)) {
+            try {
+                host.store().scheduler().after(GATHER_NANOS, () -> {
+                    gathering.set(false);
+                    wake();
+                });
+            } catch (RuntimeException | Error e) {
+                gathering.set(false); // The write must not fail. The next write or query wakes the worker.
+            }
+        }
+    }
+
+    void wake() {
+        wanted = true;
+        if (!host.store().hasEnded() && running.compareAndSet(false, true)) {
+            start(() -> {});
+        }
+    }
+
+    /** Starts a thread that first runs the given task. Returns false if no thread is available. */
+    private boolean start(Runnable first) {
+        try {
+            host.workers().execute(() -> work(first));
+            return true;
+        } catch (RuntimeException | Error e) {
+            running.set(false);
+            LOG.debug("{}: no thread is available, so the next write or query tries again", definition.id, e);
+            return false;
+        }
+    }
+
+    private void work(Runnable first) {
+        boolean abandoned = false;
+        try {
+            first.run();
+            while (wanted && !host.store().hasEnded()) {
+                wanted = false;
+                Collection<ReplicaIndex> all = replicas.values();
+                for (ReplicaIndex index : all) {
+                    abandoned = !takeTurn(index);
+                    if (abandoned) {
+                        return;
+                    }
+                }
+                if (lacksRoom && !all.isEmpty() && all.stream().allMatch(one -> one.isBuilt() && !one.isClosed())) {
+                    lacksRoom = false;
+                }
+            }
+        } catch (RuntimeException | Error e) {
+            follow(List.of());
+            LOG.warn("{}: the worker has failed, and builds the index again", definition.id, e);
+        } finally {
+            if (!abandoned) {
+                running.set(false);
+            }
+        }
+        if (wanted) {
+            wake();
+        }
+    }
+
+    /** Returns false if another thread has taken over, because the function seemed to hang. */
+    private boolean takeTurn(ReplicaIndex index) {
+        MapChanges.Written entry;
+        try {
+            index.beginTurn();
+            entry = index.next();
+            while (entry != null && update(index, entry)) {
+                entry = index.next();
+            }
+            if (entry == null && index.endTurn()) {
+                wanted = true;
+            }
+        } catch (StorageException | StateDiscardedException e) {
+            LOG.debug("{}: a replica has been closed or is loading a snapshot", definition.id, e);
+            index.close();
+            return true;
+        } catch (OutOfMemoryError e) {
+            giveUp();
+            return true;
+        }
+        return entry == null;
+    }
+
+    private boolean update(ReplicaIndex index, MapChanges.Written entry) {
+        Terms terms = function.apply(entry.key(), entry.value(), hang -> {
+            wanted = true;
+            if (!start(() -> put(index, entry, hang))) {
+                index.close();
+            }
+        });
+        if (terms == null) {
+            index.retry(entry.key());
+            return false;
+        }
+        put(index, entry, terms);
+        return true;
+    }
+
+    private void put(ReplicaIndex index, MapChanges.Written entry, Terms terms) {
+        long before = index.table.bytes();
+        index.put(entry, terms);
+        if (terms.failed()) {
+            if (warnings.tryAcquire(host.store().nanoTime())) {
+                LOG.warn(
+                        "{}: The terms of an entry cannot be computed. Queries fail and name the entry.",
+                        definition.id);
+            }
+        } else if (entry.value().length + terms.bytes().length <= MAX_SAMPLE_BYTES) {
+            nextSample = (nextSample + 1) % SAMPLES;
+            samples.lazySet(nextSample, new Sample(entry.value(), terms.bytes()));
+        }
+        uncheckedBytes = Math.max(0, uncheckedBytes + index.table.bytes() - before);
+        if (uncheckedBytes > BYTES_PER_CHECK) {
+            uncheckedBytes = 0;
+            if (host.heapUse().getAsDouble() > (index.isBuilt() ? MAX_HEAP_USE : MAX_HEAP_USE_OF_BUILD)) {
+                giveUp();
+            }
+        }
+    }
+
+    private void giveUp() {
+        failedBuilds = lacksRoom ? failedBuilds + 1 : 0;
+        nextBuildNanos = host.store().nanoTime() + Backoff.SLOW.nanos(failedBuilds);
+        lacksRoom = true;
+        follow(List.of());
+        if (warnings.tryAcquire(host.store().nanoTime())) {
+            LOG.warn("{}", noRoom(definition.id, host.self()));
+        }
+    }
+
+    static String noRoom(IndexId index, String node) {
+        return index + " does not fit into the memory of node " + node + ". Raise -Xmx and memoryLimit, add nodes,"
+                + " delete entries, or use fewer or shorter terms. The node tries again within a minute.";
+    }
+}

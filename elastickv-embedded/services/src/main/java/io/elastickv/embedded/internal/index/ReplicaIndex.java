@@ -1,0 +1,189 @@
+package io.elastickv.embedded.internal.index;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.index.IndexProtocol.Status;
+import io.elastickv.embedded.internal.shard.MapChanges;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.SlotReader;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes an {@link IndexTable} follow one replica. A build, a split, a merge and a snapshot are all handled as stale
+ * slots, which are compared with the store. Only the worker may call the methods that concern a turn.
+ */
+final class ReplicaIndex {
+
+    private static final int KEYS_PER_READ = 64;
+
+    /** A turn reads at least this many stale keys and slots, before new changes and other replicas have their turn. */
+    private static final int STEPS_PER_TURN = 512;
+
+    private record Waiter(long sequence, CompletableFuture<Status> outcome) {}
+
+    final IndexTable table;
+    final MapChanges.Subscription changes;
+    private final ShardStateMachine machine;
+    private final byte[] prefix;
+    private final Deque<MapChanges.Change> work = new ArrayDeque<>();
+    private final Deque<MapChanges.StaleRange> staleRanges = new ArrayDeque<>();
+    private final BitSet staleSlots = new BitSet();
+    private long takenSequence;
+    private int stepsLeft;
+    private volatile long appliedSequence;
+    private volatile boolean closed;
+
+    @GuardedBy("this")
+    private final List<Waiter> waiters = new ArrayList<>();
+
+    ReplicaIndex(ShardStateMachine machine, byte[] prefix, AtomicLong freeBacklogBytes, Runnable wake) {
+        this.machine = machine;
+        this.prefix = prefix;
+        this.table = new IndexTable(prefix);
+        this.changes = machine.mapChanges().subscribe(prefix, freeBacklogBytes, wake);
+    }
+
+    boolean isBuilt() {
+        return appliedSequence > 0;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Completes the future when the table includes all changes that the replica has applied until now. */
+    void awaitChanges(CompletableFuture<Status> outcome) {
+        long sequence = changes.sequence();
+        if (appliedSequence >= sequence && !closed) {
+            outcome.complete(Status.ANSWERED);
+            return;
+        }
+        synchronized (this) {
+            waiters.add(new Waiter(sequence, outcome));
+        }
+        if (appliedSequence >= sequence || closed) {
+            releaseWaiters();
+        }
+    }
+
+    /** Completes the waiters whose changes are applied, and forgets the waiters that have given up. */
+    void releaseWaiters() {
+        List<Waiter> released = new ArrayList<>();
+        synchronized (this) {
+            waiters.removeIf(waiter ->
+                    (closed || waiter.sequence <= appliedSequence || waiter.outcome.isDone()) && released.add(waiter));
+        }
+        released.forEach(waiter -> waiter.outcome.complete(closed ? Status.BEHIND : Status.ANSWERED));
+    }
+
+    /** Computes the terms of an entry again, because a failure may have been temporary. */
+    void retry(byte[] storeKey) {
+        changes.add(new MapChanges.StaleKey(KeySlot.of(storeKey), storeKey), storeKey.length);
+    }
+
+    void beginTurn() {
+        takenSequence = changes.drainTo(work, staleSlots);
+        stepsLeft = STEPS_PER_TURN + work.size();
+    }
+
+    /** Returns the next entry whose terms are needed, or null at the end of the turn. */
+    MapChanges.@Nullable Written next() {
+        while (!closed && (!work.isEmpty() || (stepsLeft > 0 && hasStaleKeys()))) {
+            MapChanges.Change change = work.poll();
+            if (change == null) {
+                listStaleKeys();
+            } else if (change instanceof MapChanges.StaleRange range) {
+                staleRanges.add(range);
+            } else if (change instanceof MapChanges.ExpirySet expiry) {
+                byte[] key = Rows.rest(expiry.key(), prefix.length);
+                table.put(expiry.slot(), key, table.get(key).terms(), expiry.expiresAtMillis());
+            } else if (change instanceof MapChanges.StaleKey stale) {
+                Optional<StoredValue> found = read(stale.slot(), reader -> reader.get(stale.key()));
+                if (found.isPresent()) {
+                    return new MapChanges.Written(
+                            stale.slot(),
+                            stale.key(),
+                            found.get().value(),
+                            found.get().expiresAtMillis());
+                }
+                table.put(stale.slot(), Rows.rest(stale.key(), prefix.length), Terms.NONE, 0);
+            } else if (machine.state().owned.contains(change.slot())) {
+                // A merge writes to slots that the shard does not own yet. Those slots become stale later.
+                return (MapChanges.Written) change;
+            }
+        }
+        return null;
+    }
+
+    void put(MapChanges.Written entry, Terms terms) {
+        table.put(entry.slot(), Rows.rest(entry.key(), prefix.length), terms, entry.expiresAtMillis());
+    }
+
+    /** Returns whether another turn is needed. */
+    boolean endTurn() {
+        if (closed || hasStaleKeys()) {
+            return !closed;
+        }
+        appliedSequence = takenSequence;
+        releaseWaiters();
+        return false;
+    }
+
+    private boolean hasStaleKeys() {
+        return !staleRanges.isEmpty() || !staleSlots.isEmpty();
+    }
+
+    /** Queues the first keys of a stale range that are in the store or in the table. */
+    private void listStaleKeys() {
+        MapChanges.StaleRange range = staleRanges.isEmpty() ? takeStaleSlot() : staleRanges.remove();
+        int slot = range.slot();
+        NavigableSet<byte[]> keys = new TreeSet<>(KeyInterval.order(false));
+        read(slot, reader -> reader.keys(range.keys(), false, KEYS_PER_READ)).ifPresent(keys::addAll);
+        keys.addAll(table.storeKeys(slot, range.keys(), KEYS_PER_READ));
+        while (keys.size() > KEYS_PER_READ) {
+            keys.pollLast();
+        }
+        if (keys.size() == KEYS_PER_READ) {
+            staleRanges.addFirst(new MapChanges.StaleRange(slot, range.keys().after(keys.last())));
+        }
+        keys.forEach(key -> work.add(new MapChanges.StaleKey(slot, key)));
+        stepsLeft -= 1 + keys.size();
+    }
+
+    private MapChanges.StaleRange takeStaleSlot() {
+        int slot = staleSlots.length() - 1;
+        staleSlots.clear(slot);
+        return new MapChanges.StaleRange(slot, KeyInterval.withPrefix(prefix));
+    }
+
+    private <T> Optional<T> read(int slot, Function<SlotReader, @Nullable T> read) {
+        return machine.read(state -> {
+            ShardStore store = state.store;
+            return state.owned.contains(slot)
+                    ? store.read(slot, reader -> Optional.ofNullable(read.apply(reader)))
+                    : Optional.empty();
+        });
+    }
+
+    void close() {
+        // Queries must notice the end before the sequence stops growing.
+        closed = true;
+        changes.cancel();
+        table.release();
+        releaseWaiters();
+    }
+}

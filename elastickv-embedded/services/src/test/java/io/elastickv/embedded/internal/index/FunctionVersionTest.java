@@ -1,0 +1,66 @@
+package io.elastickv.embedded.internal.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.MapIndex;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class FunctionVersionTest {
+
+    @TempDir
+    Path directory;
+
+    private static long versionOf(MapIndex.Extractor<String, ?> function) {
+        return FunctionVersion.of(function, false, Codecs.utf8(), Codecs.utf8());
+    }
+
+    private static MapIndex.Extractor<String, String> appending(Object suffix) {
+        return value -> value + suffix;
+    }
+
+    @Test
+    void theMethodAndTheCapturedConstantsCount() {
+        assertThat(versionOf(String::strip)).isEqualTo(versionOf(String::strip)).isNotEqualTo(versionOf(String::trim));
+        assertThat(versionOf(appending(List.of(1))))
+                .isEqualTo(versionOf(appending(List.of(1))))
+                .isNotEqualTo(versionOf(appending(List.of(2))));
+        assertThat(versionOf(appending(new Object()))).isEqualTo(versionOf(appending(new Object())));
+    }
+
+    @Test
+    void theCodeThatAFunctionCallsCounts() throws Exception {
+        assertThat(compiled("strip", 1)).isEqualTo(compiled("strip", 2)).isNotEqualTo(compiled("trim", 1));
+    }
+
+    @SuppressWarnings("unchecked")
+    private long compiled(String method, int unrelated) throws Exception {
+        Path build = Files.createTempDirectory(directory, "build");
+        Path source = Files.writeString(build.resolve("App.java"), """
+                package com.example;
+                public class App {
+                    public static io.elastickv.api.MapIndex.Extractor<String, String> term = v -> Names.of(v) + 1e9;
+                }
+                class Names { static String of(String v) { return Deep.of(v, 5_000_000_000L); } }
+                class Deep { static String of(String v, long n) { return v.%s(); } }
+                class Unrelated { int n = %d; }
+                """.formatted(method, unrelated));
+        assertThat(ToolProvider.getSystemJavaCompiler()
+                        .run(null, null, null, "-proc:none", "-d", build.toString(), source.toString()))
+                .isZero();
+        try (var loader =
+                new URLClassLoader(new URL[] {build.toUri().toURL()}, getClass().getClassLoader())) {
+            return versionOf((MapIndex.Extractor<String, ?>)
+                    loader.loadClass("com.example.App").getField("term").get(null));
+        }
+    }
+}
