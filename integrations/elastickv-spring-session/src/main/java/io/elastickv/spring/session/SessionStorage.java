@@ -11,6 +11,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.MapIndex;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
@@ -18,6 +19,8 @@ import io.elastickv.api.ValueChange;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.shared.IndexLookup;
+import io.elastickv.embedded.internal.shared.Wrapper;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.session.FindByIndexNameSessionRepository;
 
 /**
  * Reads and writes stored sessions. The data is kept in three maps: the sessions, the index entries, and short-lived
@@ -64,11 +68,14 @@ final class SessionStorage {
     private final DistributedMap<String, SessionState> sessions;
     private final DistributedMap<String, String> index;
     private final DistributedMap<String, String> idChanges;
+    private final MapIndex<String, String, SessionState> byTerm;
 
     SessionStorage(ElastickvNode node, String mapName) {
         this.store = node.store();
         this.sessions = node.map(mapName, Codecs.utf8(), STATES).exemptFromDefaultPolicy();
         this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8()).exemptFromDefaultPolicy();
+        this.byTerm = sessions.multiIndex(
+                "values", Codecs.utf8(), MapIndex.Extractor.versioned("1", SessionStorage::termsOf));
         this.idChanges = node.map(mapName + ".id-changes", Codecs.utf8(), Codecs.utf8())
                 .exemptFromDefaultPolicy()
                 .withExpiry(Expiry.after(ID_CHANGE_RETENTION));
@@ -78,7 +85,17 @@ final class SessionStorage {
         return sessions.getVersioned(key(id));
     }
 
+    /**
+     * Finds sessions through the secondary index. The stored index entries serve earlier releases, and shards whose
+     * nodes have no repository or are still building the secondary index.
+     */
     List<String> idsByIndex(String name, String value) {
+        if (Wrapper.unwrap(byTerm.equalTo(term(name, value))) instanceof IndexLookup<?> lookup) {
+            Optional<? extends List<?>> keys = lookup.keysIfIndexed();
+            if (keys.isPresent()) {
+                return keys.get().stream().map(key -> idOf((String) key)).toList();
+            }
+        }
         List<String> ids = new ArrayList<>();
         index.entries(prefix(name, value)).forEach(entry -> ids.add(entry.getValue()));
         return ids;
@@ -333,6 +350,19 @@ final class SessionStorage {
 
     static String idOf(String key) {
         return key.substring(1, key.length() - 1);
+    }
+
+    private static List<String> termsOf(SessionState state) {
+        return state.indexes().entrySet().stream()
+                .map(entry -> term(entry.getKey(), entry.getValue()))
+                .toList();
+    }
+
+    /** Leaves out the long name of the usual index, in order to save memory. */
+    private static String term(String name, String value) {
+        return name.equals(FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME)
+                ? "=" + value
+                : prefix(name, value);
     }
 
     private static String successorKey(String id) {
