@@ -33,7 +33,7 @@ final class HazelcastContender implements Contender {
     /**
      * Returns a configuration that uses only the loopback interface, with usage reporting and cloud discovery disabled.
      */
-    private static Config config(int port, List<Integer> ports, boolean nearCache) {
+    static Config config(int port, List<Integer> ports, boolean nearCache) {
         MapConfig map = new MapConfig("values").setBackupCount(Math.min(2, ports.size() - 1));
         if (nearCache) {
             // Arrays are equal only in serialized form. By default, a member would not cache the keys that it owns.

@@ -24,7 +24,13 @@ import picocli.CommandLine.Option;
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        subcommands = {FootprintCommand.class, DiskCommand.class, BuildsCommand.class, ZonesCommand.class},
+        subcommands = {
+            FootprintCommand.class,
+            DiskCommand.class,
+            BuildsCommand.class,
+            ZonesCommand.class,
+            IndexesCommand.class
+        },
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
