@@ -70,7 +70,7 @@ final class MemberList {
     /** @param observer receives each new table from this node's first join on */
     MemberList(NodeMembers.Host host, MemberLinks links, Consumer<MemberTable> observer) {
         this.host = host;
-        this.store = host.store().evenIfFull().patient();
+        this.store = host.store().patient().evenIfFull();
         this.links = links;
         this.observer = observer;
         this.attributes = new ConcurrentHashMap<>(host.attributes());
@@ -132,7 +132,7 @@ final class MemberList {
         MemberReply reply = Status.GONE.reply();
         if (isClosed() || !(host.storesData() || started.get())) {
             return CompletableFuture.completedFuture(reply);
-        } else if (request.kind() == Kind.REFRESH || (request.kind() == Kind.RESTORE && hasJoined)) {
+        } else if (request.kind() == Kind.REFRESH || (request.kind() == Kind.RESTORE && isAhead(request.body()))) {
             return refresh().handle((done, failure) -> Status.OK.reply());
         } else if (request.kind() == Kind.IDENTIFY) {
             reply = new MemberReply(Status.OK, UnsafeBytes.wrap(ByteWriter.encode(identity())));
@@ -201,12 +201,12 @@ final class MemberList {
     private CompletableFuture<Boolean> correct(Optional<VersionedValue> stored) {
         Condition unchanged =
                 stored.map(entry -> Condition.versionIs(entry.version())).orElse(Condition.absent());
-        // If clear() has deleted the table, this node's copy takes its place.
+        // If clear() has deleted the table, this node's copy takes its place, unless another node has a later copy.
         MemberTable found = stored.map(entry ->
                         ByteReader.decode("the list of members", UnsafeBytes.array(entry.value()), MemberTable::read))
                 .orElse(table);
         adopt(found);
-        Stream<String> mayHaveCopy = stored.isEmpty() && !hasJoined ? links.dataNodes() : Stream.empty();
+        Stream<String> mayHaveCopy = stored.isEmpty() ? otherNodes(found) : Stream.empty();
         return tell(mayHaveCopy, Kind.RESTORE)
                 .thenCompose(answers -> wantedMembers(found))
                 .thenCompose(wanted -> {
@@ -227,10 +227,7 @@ final class MemberList {
         }
         // The first join also adds the other data nodes, so that this node's first list is complete.
         List<ClusterMember> suspects = suspects();
-        Stream<String> asked = hasJoined
-                ? suspects.stream().map(ClusterMember::name)
-                : Stream.concat(found.members().stream().map(ClusterMember::name), links.dataNodes())
-                        .filter(node -> !node.equals(host.name()));
+        Stream<String> asked = hasJoined ? suspects.stream().map(ClusterMember::name) : otherNodes(found);
         return MemberSurvey.of(asked, links)
                 .thenApplyAsync(
                         survey -> {
@@ -243,6 +240,12 @@ final class MemberList {
                             return members;
                         },
                         store::callback);
+    }
+
+    private Stream<String> otherNodes(MemberTable found) {
+        return Stream.concat(found.members().stream().map(ClusterMember::name), links.dataNodes())
+                .filter(node -> !node.equals(host.name()))
+                .distinct();
     }
 
     private CompletableFuture<Boolean> write(MemberTable changed, Condition unchanged) {
@@ -274,7 +277,7 @@ final class MemberList {
 
     private CompletableFuture<?> tell(Stream<String> nodes, Kind kind) {
         return Futures.all(nodes.filter(node -> !node.equals(host.name()))
-                .map(node -> links.send(MemberRequest.of(kind, node, TICK_NANOS))));
+                .map(node -> links.send(new MemberRequest(kind, node, "", TICK_NANOS, "", Map.of(), stamp()))));
     }
 
     private void adopt(MemberTable found) {
@@ -353,6 +356,14 @@ final class MemberList {
     private Bytes stamp() {
         return UnsafeBytes.wrap(
                 ByteBuffer.allocate(Long.BYTES).putLong(table.stamp()).array());
+    }
+
+    /** Returns whether this node's copy is a later state of the table with the given stamp. */
+    private boolean isAhead(Bytes stamp) {
+        long other = ByteReader.decode("a stamp", UnsafeBytes.array(stamp), ByteReader::getLong);
+        return other == MemberTable.EMPTY.stamp()
+                ? hasJoined
+                : table.history().stream().anyMatch(change -> change.before() == other);
     }
 
     private void compareStamp(Bytes other) {

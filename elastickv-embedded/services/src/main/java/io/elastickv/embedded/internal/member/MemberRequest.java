@@ -38,7 +38,7 @@ record MemberRequest(
         REFRESH,
         /** Asks a node for its {@link MemberSurvey.Identity}. */
         IDENTIFY,
-        /** Reports that the table is missing. A node that has a copy stores that copy. */
+        /** Reports that the table is missing. The body is the sender's stamp. A node with a later copy stores it. */
         RESTORE
     }
 

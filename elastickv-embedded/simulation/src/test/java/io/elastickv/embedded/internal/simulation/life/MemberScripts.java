@@ -9,6 +9,7 @@ import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterMember;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
@@ -118,6 +119,47 @@ interface MemberScripts {
             assertThatThrownBy(() -> patient.getNow(0L)).hasCauseInstanceOf(UnavailableException.class);
             assertThat(running).map(result -> result.getNow(0L)).isEqualTo(runs);
             assertThat(list(caller)).doesNotContain(target);
+        });
+    }
+
+    @Test
+    default void membersJoinAndLeaveWhileTheNodesAreFull() {
+        onVolumes(Founding.SEEDS, life -> {
+            life.isIdle = true;
+            life.capacityBytes = 200_000;
+            MemberHistory history = new MemberHistory(life);
+            Instance writer = life.startSettled(3).get(0);
+            Bytes value = Bytes.copyOf(new byte[20_000]);
+            life.eventually(() -> assertThatThrownBy(() -> writer.tell(node ->
+                            writer.join(node.asyncStore().put(Bytes.utf8("key" + life.now()), value))))
+                    .hasMessageContaining("is full"));
+            life.all().forEach(history::enroll);
+            assertThat(history.awaitAgreement()).hasSize(3);
+            life.pick(life.instances).end();
+            assertThat(history.awaitAgreement()).hasSize(2);
+        });
+    }
+
+    @Test
+    default void aRemovedMemberDoesNotStoreItsOutdatedListAfterAClear() {
+        onVolumes(Founding.SEEDS, life -> {
+            life.isIdle = true;
+            life.network.fixDelay(MILLI);
+            MemberHistory history = new MemberHistory(life);
+            List<Instance> all = life.startSettled(3);
+            all.forEach(history::enroll);
+            history.awaitAgreement();
+            for (int i = 0; i < 6; i++) {
+                Instance victim = all.get(i % 3);
+                Instance other = all.get((i + 1) % 3);
+                ClusterMember old = victim.ask(node -> node.members().local());
+                victim.setPaused(true);
+                life.pass(life.between(10_000, 11_000) * MILLI);
+                other.tell(node -> other.join(node.asyncStore().clear()));
+                victim.soon(() -> victim.node.cluster().setAttribute("time", Long.toString(life.now())));
+                life.heal();
+                assertThat(history.awaitAgreement()).doesNotContain(old);
+            }
         });
     }
 
