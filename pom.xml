@@ -94,6 +94,9 @@
         <bucket4j.version>8.14.0</bucket4j.version>
         <!-- The compliance tests of ShedLock must be published for this version. -->
         <shedlock.version>6.6.1</shedlock.version>
+        <vertx.version>5.0.12</vertx.version>
+        <!-- Vert.x 5 needs Netty 4.2. -->
+        <vertx-netty.version>4.2.13.Final</vertx-netty.version>
         <!-- These are the versions that Spring Boot 3 uses. -->
         <hibernate.version>6.6.53.Final</hibernate.version>
         <spring-framework.version>6.2.19</spring-framework.version>

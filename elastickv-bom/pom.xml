@@ -116,6 +116,11 @@
                 <artifactId>elastickv-spring-boot-test</artifactId>
                 <version>${project.version}</version>
             </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-vertx</artifactId>
+                <version>${project.version}</version>
+            </dependency>
         </dependencies>
     </dependencyManagement>
     <build>

@@ -38,5 +38,6 @@
         <module>elastickv-spring-integration</module>
         <module>elastickv-spring-session</module>
         <module>elastickv-status</module>
+        <module>elastickv-vertx</module>
     </modules>
 </project>

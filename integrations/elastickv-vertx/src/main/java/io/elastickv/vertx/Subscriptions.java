@@ -1,0 +1,235 @@
+package io.elastickv.vertx;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.PartitionedMap;
+import io.elastickv.api.Watch;
+import io.vertx.core.Completable;
+import io.vertx.core.spi.cluster.RegistrationInfo;
+import io.vertx.core.spi.cluster.RegistrationListener;
+import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the event bus which instances consume an address. Each consumer is an ephemeral entry in the partition of its
+ * address. The entries of an instance count only while that instance is a member. Thread-safe, because only the worker
+ * uses the state.
+ */
+final class Subscriptions {
+    private final String id;
+    private final Worker worker;
+    private final Executor eventLoop;
+    private final OwnEntries entries;
+    private final Membership membership;
+
+    /** The sort key is the instance's ID, a slash and the consumer's sequence number. The value is empty. */
+    private final PartitionedMap<String, String, String> stored;
+
+    private final Map<String, Set<RegistrationInfo>> own = new HashMap<>();
+    private final Map<String, Route> routes = new HashMap<>();
+    private volatile Watch.@Nullable Registration watch;
+    private volatile boolean closed;
+    volatile RegistrationListener listener = new RegistrationListener() {};
+
+    Subscriptions(
+            ElastickvNode node,
+            String id,
+            Worker worker,
+            Executor eventLoop,
+            OwnEntries entries,
+            Membership membership) {
+        this.id = id;
+        this.worker = worker;
+        this.eventLoop = eventLoop;
+        this.entries = entries;
+        this.membership = membership;
+        this.stored = node.partitionedMap(
+                ElastickvClusterManager.PREFIX + "subscriptions", Codecs.utf8(), Codecs.utf8(), Codecs.utf8());
+    }
+
+    /** Blocks until changes are reported. */
+    void start() {
+        watch = stored.watch()
+                .skipUnreadable(foreign -> {})
+                .listen(change -> worker.execute(() -> changed(change.key())), nodeStopped -> {
+                    Worker.LOG.log(
+                            System.Logger.Level.WARNING,
+                            "Vert.x has lost its cluster, because its node has stopped.",
+                            nodeStopped);
+                    close();
+                    var unused = entries.close();
+                });
+    }
+
+    void close() {
+        closed = true;
+        Optional.ofNullable(watch).ifPresent(Watch.Registration::close);
+    }
+
+    CompletableFuture<Void> add(String address, RegistrationInfo consumer) {
+        return worker.start(() -> {
+            own.computeIfAbsent(address, any -> new LinkedHashSet<>()).add(consumer);
+            ownChanged(address);
+            return consumer.localOnly()
+                    ? CompletableFuture.allOf()
+                    : entries.put(stored.async(), keyOf(address, consumer), "");
+        });
+    }
+
+    CompletableFuture<Void> remove(String address, RegistrationInfo consumer) {
+        return worker.start(() -> {
+            own.computeIfPresent(address, (any, all) -> all.remove(consumer) && all.isEmpty() ? null : all);
+            ownChanged(address);
+            return entries.remove(keyOf(address, consumer));
+        });
+    }
+
+    /** Answers from a read that starts after this call, and therefore finds every completed registration. */
+    void lookUp(String address, Completable<List<RegistrationInfo>> promise) {
+        worker.execute(() -> {
+            Route route = routes.computeIfAbsent(address, Route::new);
+            route.lookups.add(promise);
+            route.read();
+        });
+    }
+
+    void membersChanged() {
+        worker.execute(() -> List.copyOf(routes.values()).forEach(Route::publish));
+    }
+
+    private void ownChanged(String address) {
+        Optional.ofNullable(routes.get(address)).ifPresent(Route::publish);
+    }
+
+    /** @param key null if the watch has missed changes */
+    private void changed(PartitionedMap.@Nullable Key<String, String> key) {
+        if (key == null) {
+            routes.values().forEach(Route::read);
+        } else if (routes.containsKey(key.partitionKey()) || listener.wantsUpdatesFor(key.partitionKey())) {
+            routes.computeIfAbsent(key.partitionKey(), Route::new).read();
+        }
+    }
+
+    private static PartitionedMap.Key<String, String> keyOf(String address, RegistrationInfo consumer) {
+        return new PartitionedMap.Key<>(address, consumer.nodeId() + "/" + consumer.seq());
+    }
+
+    private static RegistrationInfo consumerOf(Map.Entry<String, String> entry) {
+        String[] parts = entry.getKey().split("/");
+        return new RegistrationInfo(parts[0], Long.parseLong(parts[1]), false);
+    }
+
+    /** An address to which this instance sends. One read runs at a time, so an old result never replaces a new one. */
+    private final class Route {
+        private final String address;
+        private final Queue<Completable<List<RegistrationInfo>>> lookups = new ArrayDeque<>(1);
+        private List<RegistrationInfo> remote = List.of();
+
+        /** The consumers that Vert.x has cached. Vert.x does not cache an empty list. */
+        private List<RegistrationInfo> published = List.of();
+
+        private boolean reading;
+        private boolean outdated;
+
+        Route(String address) {
+            this.address = address;
+        }
+
+        void read() {
+            outdated = reading;
+            if (reading) {
+                return;
+            }
+            reading = true;
+            int waiting = lookups.size();
+            worker.after(
+                    worker.start(this::fetch),
+                    found -> {
+                        remote = found;
+                        List<RegistrationInfo> current = consumers();
+                        if (waiting > 0 && published.isEmpty() && listener.wantsUpdatesFor(address)) {
+                            published = current;
+                        }
+                        answer(waiting, lookup -> lookup.succeed(current));
+                    },
+                    failure -> {
+                        if (!closed && !published.isEmpty()) {
+                            worker.later(() ->
+                                    Optional.ofNullable(routes.get(address)).ifPresent(Route::read));
+                        }
+                        answer(waiting, lookup -> lookup.fail(failure));
+                    });
+        }
+
+        private CompletableFuture<List<RegistrationInfo>> fetch() {
+            return stored.partition(address)
+                    .async()
+                    .list(Integer.MAX_VALUE)
+                    .thenApply(all -> all.stream()
+                            .map(Subscriptions::consumerOf)
+                            .filter(consumer -> !consumer.nodeId().equals(id))
+                            .toList());
+        }
+
+        /** An answer makes Vert.x send messages and call tracers, which expect a Vert.x thread. */
+        private void answer(int waiting, Consumer<Completable<List<RegistrationInfo>>> outcome) {
+            var batch = Stream.generate(lookups::remove).limit(waiting).toList();
+            if (batch.isEmpty()) {
+                finish();
+                return;
+            }
+            eventLoop.execute(() -> {
+                batch.forEach(lookup -> Worker.guarded(() -> outcome.accept(lookup)));
+                worker.execute(this::finish);
+            });
+        }
+
+        private void finish() {
+            reading = false;
+            if (outdated) {
+                read();
+            }
+            publish();
+        }
+
+        private List<RegistrationInfo> consumers() {
+            List<String> members = membership.nodes();
+            return Stream.concat(
+                            own.getOrDefault(address, Set.of()).stream(),
+                            remote.stream().filter(consumer -> members.contains(consumer.nodeId())))
+                    .toList();
+        }
+
+        /**
+         * Sends only real changes, and none before the first lookup has its answer. An update restarts Vert.x's round
+         * robin, and an empty update can strand the messages that wait for a lookup.
+         */
+        void publish() {
+            if (reading && published.isEmpty()) {
+                return;
+            }
+            List<RegistrationInfo> current = consumers();
+            if (!listener.wantsUpdatesFor(address)) {
+                published = List.of();
+            } else if (!current.equals(published)) {
+                published = current;
+                Worker.guarded(() -> listener.registrationsUpdated(new RegistrationUpdateEvent(address, current)));
+            }
+            if (published.isEmpty() && !reading) {
+                routes.remove(address);
+            }
+        }
+    }
+}
