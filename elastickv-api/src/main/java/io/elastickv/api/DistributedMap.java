@@ -101,8 +101,7 @@ public interface DistributedMap<K, V> {
      * entry's next write. Existing entries get the policy's expiry with their next write, but a maximum size starts to
      * evict at once.
      *
-     * @param policy the new policy, or {@link MapPolicy#none()} for no limits, not even those of the current default
-     *     policy
+     * @param policy the new policy, or {@link MapPolicy#none()} for no limits, not even those of the default policy
      * @throws UnsupportedOperationException if the implementation does not override this method
      */
     default void setPolicy(MapPolicy policy) {
@@ -115,9 +114,9 @@ public interface DistributedMap<K, V> {
     }
 
     /**
-     * Exempts this map from the default policy, in all map objects and registered functions of this node. A library
-     * whose entries must not disappear calls this method whenever it opens its map. The method sends no request, and a
-     * policy that is set for the map's name still applies.
+     * Exempts this map from the default policy, without blocking. This node follows at once, and the other nodes within
+     * seconds. A library whose entries must not disappear calls this method whenever it opens its map. A policy that is
+     * set for the map's name still applies.
      *
      * @return this map
      */

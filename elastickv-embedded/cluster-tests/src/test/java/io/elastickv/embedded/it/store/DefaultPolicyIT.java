@@ -56,6 +56,7 @@ final class DefaultPolicyIT {
                         "own", "unlimited", "opted-out", "exempt", "ekv.a", "spring.cache.a", "jcache|a", "jcache.a"))
                 .noneMatch(name -> expires(numbers(client, name)));
         assertThat(numbers(client, "own").exemptFromDefaultPolicy().policy()).isEqualTo(OWN);
+        await().atMost(PATIENCE).until(() -> !expires(numbers(node, "exempt")));
 
         var bounded = numbers(client, "bounded");
         LongStream.range(0, 30).forEach(i -> bounded.put("k" + i, i));
@@ -66,6 +67,12 @@ final class DefaultPolicyIT {
                 .start()) {
             awaitDefault(node, MapPolicy.none());
             assertThat(expires(numbers(node, "plain"))).isFalse();
+        }
+
+        numbers(node, "opted-out-early").setPolicy(MapPolicy.none());
+        try (var last = cluster.clientBuilder("last").defaultMapPolicy(DEFAULT).start()) {
+            awaitDefault(node, DEFAULT);
+            assertThat(expires(numbers(last, "opted-out-early"))).isFalse();
         }
     }
 

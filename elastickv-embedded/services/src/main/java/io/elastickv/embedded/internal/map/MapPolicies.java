@@ -214,14 +214,26 @@ public final class MapPolicies {
                 .equals(MapPolicy.none());
         changes.forEach((map, policy) -> {
             boolean inSettings = mapsInSettings.contains(map);
-            // Only a revision distinguishes a map without limits from a map that follows the default.
+            // The revision keeps an import or an older node from putting the map under the default again.
             boolean optsOut = hasDefault && !inSettings && policy.equals(MapPolicy.none());
             if (optsOut) {
                 result.checkRoomForRevision(map);
             }
             result.change(map, policy, inSettings || optsOut, clusterId.get(), idleExpiry.wallMillis());
         });
+        if (hasDefault) {
+            exempt.forEach(result::exempt);
+        }
         return result.encode();
+    }
+
+    /** Returns whether other nodes would apply the default policy to a map that is exempt on this node. */
+    boolean hasUnstoredExemptions() {
+        Map<String, MapRule> known = rules;
+        return known != null
+                && !known.getOrDefault(DEFAULT, MapRule.NONE).equals(MapRule.NONE)
+                && !known.keySet().containsAll(exempt)
+                && exempt.stream().anyMatch(PolicyTable.decode(table)::exempt);
     }
 
     /** Remembers a table that this node has stored, because the table may be deleted before the node reads it. */

@@ -64,7 +64,12 @@ final class PolicyTable {
 
     /** Changes a policy deliberately. The time orders the changes even if the earlier revision was deleted. */
     void change(String map, MapPolicy policy, boolean inSettings, String clusterId, long wallMillis) {
-        policies.put(map, policy);
+        if (policy.equals(MapPolicy.none())) {
+            policies.remove(map);
+            exempt(map);
+        } else {
+            policies.put(map, policy);
+        }
         Revision before = revisions.get(map);
         if (inSettings || (before != null && before.cluster == hash(clusterId))) {
             revisions.put(
@@ -81,15 +86,28 @@ final class PolicyTable {
                 : MapPolicy.none();
     }
 
+    /** Marks a map without a policy as unlimited if there is room, and returns whether the table has changed. */
+    boolean exempt(String map) {
+        return !policies.containsKey(map)
+                && !revisions.containsKey(map)
+                && hasRoomForMarks()
+                && policies.put(map, MapPolicy.none()) == null;
+    }
+
+    /** Marks are the revisions and the rows without limits. They do not take the room of policies. */
+    private boolean hasRoomForMarks() {
+        return encode(true).length() - encode(false).length() <= MAX_BYTES;
+    }
+
     void checkRoomForRevision(String map) {
-        if (!revisions.containsKey(map) && encode().length() - encode(Map.of()).length() > MAX_BYTES) {
+        if (!revisions.containsKey(map) && !hasRoomForMarks()) {
             throw ApiMapping.invalid("The names of the maps that override the default policy exceed 64 KiB."
-                    + " Use exemptFromDefaultPolicy(), which stores nothing.");
+                    + " Use exemptFromDefaultPolicy() on every node.");
         }
     }
 
     void checkSize() {
-        if (encode(Map.of()).length() > MAX_BYTES) {
+        if (encode(false).length() > MAX_BYTES) {
             throw ApiMapping.invalid("The policies of all maps exceed 64 KiB. Remove the policies of unused maps.");
         }
     }
@@ -114,10 +132,11 @@ final class PolicyTable {
     }
 
     Bytes encode() {
-        return encode(revisions);
+        return encode(true);
     }
 
-    private Bytes encode(Map<String, Revision> withRevisions) {
+    private Bytes encode(boolean withMarks) {
+        Map<String, Revision> withRevisions = withMarks ? revisions : Map.of();
         byte[] table = ByteWriter.encode(out -> {
             out.putByte(FORMAT);
             withRevisions.forEach((map, revision) -> out.putText(REVISION + map)
@@ -125,7 +144,7 @@ final class PolicyTable {
                     .putVarint(0)
                     .putVarint(revision.number));
             policies.forEach((map, policy) -> {
-                if (!policy.equals(MapPolicy.none())) {
+                if (!policy.equals(MapPolicy.none()) || (withMarks && !revisions.containsKey(map))) {
                     out.putText(map)
                             .putVarint(policy.timeToLive().orElse(Duration.ZERO).toMillis())
                             .putVarint(policy.timeToIdle().orElse(Duration.ZERO).toMillis())

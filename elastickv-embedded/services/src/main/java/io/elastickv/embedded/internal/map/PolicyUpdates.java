@@ -157,8 +157,9 @@ public final class PolicyUpdates {
             sendChecksum();
         }
         if ((expectsTable || !policies.configured.isEmpty()) && checking.compareAndSet(false, true)) {
-            CompletableFuture<Boolean> needsWrite =
-                    policies.configured.isEmpty() ? findDifferentCopy() : store.whenActive(ClusterFeature.MAP_POLICIES);
+            CompletableFuture<Boolean> needsWrite = policies.configured.isEmpty() && !policies.hasUnstoredExemptions()
+                    ? findDifferentCopy()
+                    : store.whenActive(ClusterFeature.MAP_POLICIES);
             Futures.ignore(
                     needsWrite
                             .thenCompose(
