@@ -34,6 +34,9 @@ final class Membership {
     /** Is used only by {@link #events}. */
     private List<String> announced = List.of();
 
+    /** Whether {@link #events} has reached this instance's join. Earlier events can have incomplete lists. */
+    private boolean joined;
+
     private volatile Watch.@Nullable Registration registration;
     volatile @Nullable NodeListener listener;
 
@@ -52,11 +55,11 @@ final class Membership {
 
     /** Blocks until the other members know this instance. */
     void join(Runnable onChange) {
-        node.members().setAttribute(ATTRIBUTE, id).join();
         registration = node.members().listen(event -> {
             onChange.run();
             events.execute(() -> announce(idsOf(event.members())));
         });
+        node.members().setAttribute(ATTRIBUTE, id).join();
     }
 
     CompletableFuture<Void> leave() {
@@ -96,7 +99,8 @@ final class Membership {
         List<String> before = announced;
         announced = after;
         NodeListener target = listener;
-        if (target != null) {
+        joined |= after.contains(id);
+        if (joined && target != null) {
             ofEvent.set(after);
             before.stream()
                     .filter(other -> !after.contains(other))
