@@ -142,7 +142,9 @@ final class CompositeCodec<T> extends OrderedCodec<T> {
     @SuppressWarnings("unchecked") // The class of the value is checked as far as the codec knows it.
     private void writeComponent(OrderedWriter out, Component component, Object value) {
         Objects.requireNonNull(
-                value, () -> describe(component) + " is null. The components of an ordered key must not be null.");
+                value,
+                () -> describe(component) + " is null. The components of an ordered key must not be null."
+                        + " For values, use Codecs.serializable or Codecs.json.");
         OrderedCodec<Object> codec = (OrderedCodec<Object>) component.codec();
         // Java boxes a literal such as 42 as an Integer, even if the caller passes the literal for a long component.
         Object widened = codec.valueClass == Long.class && value instanceof Integer n ? (Object) n.longValue() : value;

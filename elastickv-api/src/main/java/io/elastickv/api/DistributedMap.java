@@ -362,7 +362,7 @@ public interface DistributedMap<K, V> {
      * @throws InvalidRequestException if the name is invalid, or the map already has 32 indexes on this node
      * @throws UnsupportedOperationException if the implementation does not override this default method
      */
-    default <T> MapIndex<T, K, V> index(String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends T> term) {
+    default <T> MapIndex<K, V, T> index(String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends T> term) {
         throw new UnsupportedOperationException("index");
     }
 
@@ -376,7 +376,7 @@ public interface DistributedMap<K, V> {
      * @return a query for all entries that have a term, which can be narrowed
      * @throws UnsupportedOperationException if the implementation does not override this default method
      */
-    default <T> MapIndex<T, K, V> multiIndex(
+    default <T> MapIndex<K, V, T> multiIndex(
             String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends Collection<? extends T>> allTerms) {
         throw new UnsupportedOperationException("multiIndex");
     }

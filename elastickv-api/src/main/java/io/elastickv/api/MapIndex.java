@@ -46,15 +46,15 @@ import org.jspecify.annotations.Nullable;
  *   <li>An {@link UnavailableException} reports that the index could not be built within the timeout.
  * </ul>
  *
- * @param <T> the type of the terms
  * @param <K> the type of the keys
  * @param <V> the type of the values
+ * @param <T> the type of the terms
  */
-public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
+public interface MapIndex<K, V, T> extends Iterable<Map.Entry<K, V>> {
 
     /**
      * Computes the term or terms of a value. The function must be thread-safe, and its result must depend only on the
-     * value.
+     * value. The function runs on the node's threads, and on the caller's thread to check the results of a query.
      *
      * <p>A node uses another node's index only if both have the same version of the function. By default, the version
      * is a hash of the function's name, its captured constants, and the application's classes to which the function
@@ -109,7 +109,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param term the term
      * @return the narrowed query
      */
-    MapIndex<T, K, V> equalTo(T term);
+    MapIndex<K, V, T> equalTo(T term);
 
     /**
      * Selects the entries with a term that equals one of the given terms.
@@ -117,7 +117,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param terms at most 10,000 terms, of 1 MiB in total
      * @return the narrowed query
      */
-    MapIndex<T, K, V> in(Collection<? extends T> terms);
+    MapIndex<K, V, T> in(Collection<? extends T> terms);
 
     /**
      * Selects the entries with a term that is greater than or equal to a bound.
@@ -125,7 +125,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param term the inclusive lower bound
      * @return the narrowed query
      */
-    MapIndex<T, K, V> from(T term);
+    MapIndex<K, V, T> from(T term);
 
     /**
      * Selects the entries with a term that is greater than a bound.
@@ -133,7 +133,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param term the exclusive lower bound
      * @return the narrowed query
      */
-    MapIndex<T, K, V> after(T term);
+    MapIndex<K, V, T> after(T term);
 
     /**
      * Selects the entries with a term that is less than or equal to a bound.
@@ -141,7 +141,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param term the inclusive upper bound
      * @return the narrowed query
      */
-    MapIndex<T, K, V> to(T term);
+    MapIndex<K, V, T> to(T term);
 
     /**
      * Selects the entries with a term that is less than a bound.
@@ -149,7 +149,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param term the exclusive upper bound
      * @return the narrowed query
      */
-    MapIndex<T, K, V> before(T term);
+    MapIndex<K, V, T> before(T term);
 
     /**
      * Selects the entries with a term that starts with a prefix.
@@ -157,7 +157,7 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param prefix the beginning of a string or of bytes
      * @return the narrowed query
      */
-    MapIndex<T, K, V> startingWith(T prefix);
+    MapIndex<K, V, T> startingWith(T prefix);
 
     /**
      * Selects the entries with a term that starts with the given components.
@@ -165,10 +165,10 @@ public interface MapIndex<T, K, V> extends Iterable<Map.Entry<K, V>> {
      * @param leading the first components of a record or tuple, as in {@link KeyRange#withComponents}
      * @return the narrowed query
      */
-    MapIndex<T, K, V> withComponents(Object... leading);
+    MapIndex<K, V, T> withComponents(Object... leading);
 
     /** {@return a query for the same entries in the opposite order} */
-    MapIndex<T, K, V> reversed();
+    MapIndex<K, V, T> reversed();
 
     /** {@return a view of this query whose operations return futures} */
     Async<K, V> async();

@@ -1,6 +1,7 @@
 package io.elastickv.api;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -51,6 +52,16 @@ public interface Members {
      * @return the local member
      */
     ClusterMember local();
+
+    /**
+     * Returns a node's current or latest membership, for example to report the role of a node that is down. Blocks and
+     * fails like {@link #list}.
+     *
+     * @param name the name of the node
+     * @return the member with its last attributes, or an empty optional if the node is neither in the list nor in the
+     *     {@linkplain #listen kept changes}
+     */
+    Optional<ClusterMember> lastKnown(String name);
 
     /**
      * Subscribes a listener without blocking. Once this node has joined, the listener receives {@code JOINED} for each

@@ -357,7 +357,8 @@ public final class OrderedCodecs {
             } else {
                 throw new IllegalArgumentException("Component " + component.getName() + " of " + type.getSimpleName()
                         + " has the type " + component.getType().getSimpleName() + ", for which there is no ordered"
-                        + " codec. Create one with OrderedCodecs.mapped, and pass it to OrderedCodecs.record.");
+                        + " codec. Create one with OrderedCodecs.mapped, and pass it to OrderedCodecs.record."
+                        + " For values, use Codecs.serializable or Codecs.json.");
             }
         }
         enclosing.remove(type);

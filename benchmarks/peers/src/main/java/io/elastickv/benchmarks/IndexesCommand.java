@@ -105,7 +105,7 @@ final class IndexesCommand implements Callable<Integer> {
                 .toList();
     }
 
-    private static List<MapIndex<String, String, Ticket>> indexes(List<DistributedMap<String, Ticket>> maps) {
+    private static List<MapIndex<String, Ticket, String>> indexes(List<DistributedMap<String, Ticket>> maps) {
         return maps.stream()
                 .map(map -> map.index("user", OrderedCodecs.string(), Ticket::user))
                 .toList();

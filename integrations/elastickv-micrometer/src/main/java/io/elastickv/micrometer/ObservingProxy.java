@@ -20,6 +20,7 @@ import io.elastickv.api.SlotView;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.IndexLookup;
 import io.elastickv.embedded.internal.shared.Wrapper;
 import io.micrometer.observation.ObservationRegistry;
 import java.lang.reflect.InvocationHandler;
@@ -89,8 +90,8 @@ record ObservingProxy(
             Watch.class,
             NearCache.class);
 
-    private static final Set<String> LOCAL_METHODS =
-            Set.of("name", "storeKey", "lockFor", "register", "registerTransaction", "listen", "subscribe");
+    private static final Set<String> LOCAL_METHODS = Set.of(
+            "name", "storeKey", "lockFor", "markOptional", "register", "registerTransaction", "listen", "subscribe");
 
     /** Returns an observed view of a node or store, or the argument if it already reports to the registry. */
     static <T> T observe(Class<T> type, T target, ObservationRegistry registry) {
@@ -102,8 +103,10 @@ record ObservingProxy(
     }
 
     private static <T> T create(Class<T> type, ObservingProxy handler) {
-        return type.cast(
-                Proxy.newProxyInstance(Wrapper.class.getClassLoader(), new Class<?>[] {type, Wrapper.class}, handler));
+        Class<?>[] interfaces = handler.target instanceof IndexLookup
+                ? new Class<?>[] {type, Wrapper.class, IndexLookup.class}
+                : new Class<?>[] {type, Wrapper.class};
+        return type.cast(Proxy.newProxyInstance(Wrapper.class.getClassLoader(), interfaces, handler));
     }
 
     @Override

@@ -191,7 +191,8 @@ public final class NodeServices {
                 policies,
                 policyUpdates,
                 threads,
-                application.bodies(), indexes);
+                application.bodies(),
+                indexes);
         NodeFunctions nodeFunctions = new NodeFunctions(
                 self, store, context.router(), context.rpc(), executor, application.bodies(), this::mapOf);
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());

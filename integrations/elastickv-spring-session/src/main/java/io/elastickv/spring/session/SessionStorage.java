@@ -19,8 +19,7 @@ import io.elastickv.api.ValueChange;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
-import io.elastickv.embedded.internal.shared.IndexLookup;
-import io.elastickv.embedded.internal.shared.Wrapper;
+import io.elastickv.api.internal.IndexLookup;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,7 +67,7 @@ final class SessionStorage {
     private final DistributedMap<String, SessionState> sessions;
     private final DistributedMap<String, String> index;
     private final DistributedMap<String, String> idChanges;
-    private final MapIndex<String, String, SessionState> byTerm;
+    private final MapIndex<String, SessionState, String> byTerm;
 
     SessionStorage(ElastickvNode node, String mapName) {
         this.store = node.store();
@@ -76,6 +75,9 @@ final class SessionStorage {
         this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8()).exemptFromDefaultPolicy();
         this.byTerm = sessions.multiIndex(
                 "values", Codecs.utf8(), MapIndex.Extractor.versioned("1", SessionStorage::termsOf));
+        if (byTerm instanceof IndexLookup<?> lookup) {
+            lookup.markOptional();
+        }
         this.idChanges = node.map(mapName + ".id-changes", Codecs.utf8(), Codecs.utf8())
                 .exemptFromDefaultPolicy()
                 .withExpiry(Expiry.after(ID_CHANGE_RETENTION));
@@ -90,7 +92,7 @@ final class SessionStorage {
      * nodes have no repository or are still building the secondary index.
      */
     List<String> idsByIndex(String name, String value) {
-        if (Wrapper.unwrap(byTerm.equalTo(term(name, value))) instanceof IndexLookup<?> lookup) {
+        if (byTerm.equalTo(term(name, value)) instanceof IndexLookup<?> lookup) {
             Optional<? extends List<?>> keys = lookup.keysIfIndexed();
             if (keys.isPresent()) {
                 return keys.get().stream().map(key -> idOf((String) key)).toList();

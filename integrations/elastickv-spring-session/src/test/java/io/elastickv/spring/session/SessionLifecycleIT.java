@@ -100,6 +100,13 @@ class SessionLifecycleIT {
         assertThat(a.findById(guest)).isNull();
     }
 
+    @Test
+    void aSearchByUserDoesNotNeedTheStoredIndexEntries() {
+        String id = logInConcurrently("ann").get(0);
+        client.map(map + ".index", Codecs.utf8(), Codecs.utf8()).clear();
+        await().untilAsserted(() -> assertThat(a.findByPrincipalName("ann")).containsOnlyKeys(id));
+    }
+
     private List<String> logInConcurrently(String... users) {
         String guest = saved("cart", "tea").getId();
         var requests = Stream.of(users).map(user -> b.findById(guest)).toList();

@@ -52,7 +52,7 @@ final class SecondaryIndexIT extends ServicesFixture {
         return texts(through, map).index("initial", Codecs.utf8(), value -> value.substring(0, 1));
     }
 
-    private static <K, V> List<Map.Entry<K, V>> pages(MapIndex<?, K, V> query, int size) {
+    private static <K, V> List<Map.Entry<K, V>> pages(MapIndex<K, V, ?> query, int size) {
         List<Map.Entry<K, V>> all = new ArrayList<>();
         String cursor = null;
         do {
@@ -169,7 +169,7 @@ final class SecondaryIndexIT extends ServicesFixture {
         expect.accept("xy");
         map.withMaxSize(1).put("z", "a");
         await().atMost(PATIENCE).until(() -> map.size() <= 1);
-        assertThat(indexes.get(0).count()).isLessThanOrEqualTo(1);
+        assertThat(indexes.get(0).count()).isEqualTo(map.size());
     }
 
     @Test

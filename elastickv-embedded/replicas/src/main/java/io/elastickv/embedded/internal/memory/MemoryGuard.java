@@ -217,9 +217,10 @@ public final class MemoryGuard {
 
     /** Returns the used fraction of the heap that stored data and indexes may occupy. Any thread may call this. */
     public double usedHeapFraction() {
+        double builds = (double) StoredBytes.INDEX_BUILDS.total();
         return processBytes == null
-                ? (double) (storedBytes.getAsLong() - droppableBytes) / limitBytes
-                : (double) storedOnHeap.getAsLong() / heapBytes;
+                ? (builds + storedBytes.getAsLong() - droppableBytes) / limitBytes
+                : (builds + storedOnHeap.getAsLong()) / heapBytes;
     }
 
     /** Returns how much more data the node can take before it is full. Any thread may call this. */

@@ -14,10 +14,13 @@ import java.io.OutputStream;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.lang.invoke.SerializedLambda;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -30,6 +33,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the version of an index's function from its code. Two equal functions may get different versions, which only
@@ -63,18 +67,51 @@ final class FunctionVersion extends ObjectOutputStream {
             digest.update(stated.getBytes(UTF_8));
         } else {
             try (FunctionVersion out = new FunctionVersion(digest)) {
-                out.writeObject(new Object[] {function, values, terms});
+                out.writeObject(function);
+                out.writeCodec(List.of(values, terms));
                 out.writeChars(values.typeName() + " " + terms.typeName());
                 out.write(HASHES.get(function.getClass())
                         .computeIfAbsent(
                                 out.roots,
                                 roots -> hashOfClasses(function.getClass().getClassLoader(), roots)));
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | IllegalAccessException | RuntimeException e) {
                 throw ApiMapping.invalid("The version of an index's function cannot be derived (" + e
                         + "). State a version with MapIndex.Extractor.versioned.");
             }
         }
         return ByteBuffer.wrap(digest.digest()).getLong();
+    }
+
+    /** Describes a codec. The library's codecs are searched for the application's codecs, classes and lambdas. */
+    private void writeCodec(@Nullable Object part) throws IOException, IllegalAccessException {
+        if (part instanceof Object[] array) {
+            writeCodec(Arrays.asList(array));
+        } else if (part instanceof List<?> list) {
+            for (Object element : list) {
+                writeCodec(element);
+            }
+        } else if (part != null) {
+            Class<?> type = part instanceof Class<?> named ? named : part.getClass();
+            writeChars(addRoot(type));
+            if (part instanceof Codec<?> && type.getPackage().equals(Codec.class.getPackage())) {
+                for (Field field : type.getDeclaredFields()) {
+                    if (!Modifier.isStatic(field.getModifiers())
+                            && !ClassLoader.class.isAssignableFrom(field.getType())
+                            && field.trySetAccessible()) {
+                        writeCodec(field.get(part));
+                    }
+                }
+            }
+        }
+    }
+
+    /** Includes a class in the hash, or the class that contains a lambda, and returns the name of that class. */
+    private String addRoot(Class<?> type) {
+        String name = (type.isHidden() ? type.getNestHost() : type).getName().replace('.', '/');
+        if (!type.isArray()) {
+            roots.add(name);
+        }
+        return name;
     }
 
     /** Keeps constants, and replaces each other object with the name of its class. */
@@ -93,10 +130,9 @@ final class FunctionVersion extends ObjectOutputStream {
             return parts;
         }
         Class<?> type = object.getClass();
-        String name = type.getName();
-        if (!type.isArray()) {
-            roots.add(name.replace('.', '/'));
-        }
+        // The name of a plain lambda differs between processes, which is safer than confusing two lambdas.
+        String name = object instanceof DateTimeFormatter ? object.toString() : type.getName();
+        addRoot(type);
         boolean isConstant = type.isArray()
                 || type.isRecord()
                 || object instanceof Enum<?>

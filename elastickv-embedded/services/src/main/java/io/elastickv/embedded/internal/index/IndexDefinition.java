@@ -11,7 +11,9 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.index.IndexProtocol.IndexId;
 import io.elastickv.embedded.internal.watch.Decoder;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -53,6 +55,16 @@ public final class IndexDefinition<T, K, V> {
         this.prefix = ReservedKeys.mapPrefix(map);
         this.entries = entries;
         this.multiple = multiple;
+    }
+
+    /**
+     * Returns false if this function gives other terms for a sample. A failure may be temporary, and proves nothing.
+     */
+    boolean agreesWith(List<IndexProtocol.Sample> samples) {
+        return samples.stream().allMatch(sample -> {
+            Terms own = termsOfStored(prefix, sample.value());
+            return own.failed() || Arrays.equals(own.bytes(), sample.terms());
+        });
     }
 
     /** Decodes a value and computes its terms. Never throws. */

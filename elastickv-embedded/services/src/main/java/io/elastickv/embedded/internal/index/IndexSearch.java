@@ -171,7 +171,7 @@ final class IndexSearch {
                 shards.stream().map(Open::shard).toList(),
                 share);
         if (local) {
-            return new NodeSearch(host, index.worker(), request, store::callback).start(true);
+            return new NodeSearch(host, index.worker(), request, store::callback).start();
         }
         long timeoutNanos = Math.max(1, Math.min(leftNanos(), 2 * waitNanos));
         return RpcFutures.call(host.rpc(), node, RpcMethods.INDEX_QUERY, ByteWriter.encode(request), timeoutNanos)

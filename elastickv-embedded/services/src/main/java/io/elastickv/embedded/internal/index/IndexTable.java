@@ -45,7 +45,7 @@ final class IndexTable implements KeyTree.Pages {
     /** For each entry: the slot, the terminated key, the flags, the expiry time if any, and the terms. */
     private final KeyTree entries = new KeyTree(this, LEAF_KEYS);
 
-    private final StoredBytes.Account memory = StoredBytes.HEAP.open();
+    private final StoredBytes.Account memory = new StoredBytes.Account();
     private final byte[] prefix;
 
     /** Whether a write has failed halfway, for example for lack of memory. */
@@ -143,11 +143,6 @@ final class IndexTable implements KeyTree.Pages {
 
     long bytes() {
         return memory.bytes();
-    }
-
-    /** Stops counting the memory, which the garbage collector frees. */
-    void release() {
-        memory.add(-memory.bytes());
     }
 
     static byte[] timeOf(long millis) {

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.MapChanges;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateDiscardedException;
+import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.time.Duration;
 import java.util.Collection;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +35,10 @@ final class IndexWorker {
     /** Changes gather for this time, unless a query needs them. */
     private static final long GATHER_NANOS = 20_000_000;
 
-    /** A build stops before it fills the node. */
-    private static final double MAX_HEAP_USE_OF_BUILD = 0.98;
+    /** An index that has filled the node together with the data must fit again after a restart. */
+    private static final double MAX_HEAP_USE_OF_BUILD = 1.07;
+
+    private static final long MAX_OPTIONAL_BYTES = Runtime.getRuntime().maxMemory() / 10;
 
     /** A complete index survives on a full node, which refuses the writes that would enlarge the index. */
     private static final double MAX_HEAP_USE = 1.15;
@@ -58,6 +62,10 @@ final class IndexWorker {
     /** Replaced on each change, under this object's lock. */
     private volatile Map<ShardStateMachine, ReplicaIndex> replicas = Map.of();
 
+    /** Whether the index gives way before the node evicts entries or refuses writes. */
+    volatile boolean optional;
+
+    private volatile boolean wasComplete;
     private volatile boolean wanted;
     private volatile boolean lacksRoom;
     private volatile long nextBuildNanos;
@@ -85,9 +93,13 @@ final class IndexWorker {
         return index != null ? index : open(replica);
     }
 
+    private boolean isPausing() {
+        return lacksRoom && host.store().nanoTime() - nextBuildNanos < 0;
+    }
+
     private synchronized @Nullable ReplicaIndex open(ShardEndpoint replica) {
         ShardStateMachine machine = replica.stateMachine();
-        if (!replicas.containsKey(machine) && (!lacksRoom || host.store().nanoTime() - nextBuildNanos >= 0)) {
+        if (!replicas.containsKey(machine) && !isPausing()) {
             ReplicaIndex index = new ReplicaIndex(machine, definition.prefix, freeBacklogBytes, this::wakeSoon);
             Map<ShardStateMachine, ReplicaIndex> more = new LinkedHashMap<>(replicas);
             more.put(machine, index);
@@ -101,24 +113,47 @@ final class IndexWorker {
     void follow(List<ShardEndpoint> current) {
         Set<ShardStateMachine> kept =
                 current.stream().map(ShardEndpoint::stateMachine).collect(Collectors.toSet());
+        retain((machine, index) -> kept.contains(machine));
+        current.forEach(this::indexOf);
+    }
+
+    private void retain(BiPredicate<ShardStateMachine, ReplicaIndex> kept) {
         Map<ShardStateMachine, ReplicaIndex> before;
         Map<ShardStateMachine, ReplicaIndex> after;
         synchronized (this) {
             before = replicas;
             after = new LinkedHashMap<>(before);
             after.entrySet()
-                    .removeIf(entry ->
-                            !kept.contains(entry.getKey()) || entry.getValue().isClosed());
+                    .removeIf(entry -> !kept.test(entry.getKey(), entry.getValue())
+                            || entry.getValue().isClosed());
             replicas = after;
         }
         before.forEach((machine, index) -> {
             if (after.containsKey(machine)) {
                 index.releaseWaiters();
+                index.retryOne();
             } else {
                 index.close();
             }
         });
-        current.forEach(this::indexOf);
+    }
+
+    /** Must be called once per second. */
+    void review(List<ShardEndpoint> current) {
+        if (isInTheWay()) {
+            giveUp(true);
+        }
+        follow(current);
+        function.review();
+    }
+
+    private boolean isInTheWay() {
+        return optional
+                && (host.heapUse().getAsDouble() > ShardStore.DROP_INDEXES_ABOVE
+                        || replicas.values().stream()
+                                        .mapToLong(index -> index.table.bytes())
+                                        .sum()
+                                > MAX_OPTIONAL_BYTES);
     }
 
     List<Sample> samples() {
@@ -173,8 +208,12 @@ final class IndexWorker {
                         return;
                     }
                 }
-                if (lacksRoom && !all.isEmpty() && all.stream().allMatch(one -> one.isBuilt() && !one.isClosed())) {
+                if ((lacksRoom || !wasComplete)
+                        && !isPausing()
+                        && !all.isEmpty()
+                        && all.stream().allMatch(one -> one.isBuilt() && !one.isClosed())) {
                     lacksRoom = false;
+                    wasComplete = true;
                 }
             }
         } catch (RuntimeException | Error e) {
@@ -207,7 +246,7 @@ final class IndexWorker {
             index.close();
             return true;
         } catch (OutOfMemoryError e) {
-            giveUp();
+            giveUp(true);
             return true;
         }
         return entry == null;
@@ -244,18 +283,25 @@ final class IndexWorker {
         uncheckedBytes = Math.max(0, uncheckedBytes + index.table.bytes() - before);
         if (uncheckedBytes > BYTES_PER_CHECK) {
             uncheckedBytes = 0;
-            if (host.heapUse().getAsDouble() > (index.isBuilt() ? MAX_HEAP_USE : MAX_HEAP_USE_OF_BUILD)) {
-                giveUp();
+            replicas.values().forEach(ReplicaIndex::countMemory);
+            if (isInTheWay()
+                    || host.heapUse().getAsDouble() > (index.isBuilt() ? MAX_HEAP_USE : MAX_HEAP_USE_OF_BUILD)) {
+                giveUp(optional || index.isBuilt() || !wasComplete);
             }
         }
     }
 
-    private void giveUp() {
-        failedBuilds = lacksRoom ? failedBuilds + 1 : 0;
-        nextBuildNanos = host.store().nanoTime() + Backoff.SLOW.nanos(failedBuilds);
-        lacksRoom = true;
-        follow(List.of());
-        if (warnings.tryAcquire(host.store().nanoTime())) {
+    /** Frees the indexes of all replicas, or only the incomplete indexes, and pauses before the next build. */
+    private void giveUp(boolean all) {
+        synchronized (this) {
+            nextBuildNanos = host.store().nanoTime() + Backoff.SLOW.nanos(failedBuilds++);
+            lacksRoom = true;
+        }
+        if (all) {
+            wasComplete = false;
+        }
+        retain((machine, index) -> !all && index.isBuilt());
+        if (!optional && warnings.tryAcquire(host.store().nanoTime())) {
             LOG.warn("{}", noRoom(definition.id, host.self()));
         }
     }

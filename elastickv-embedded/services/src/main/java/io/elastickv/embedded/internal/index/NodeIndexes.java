@@ -71,8 +71,13 @@ public final class NodeIndexes {
     }
 
     /** Starts to maintain an index unless the node already does, and returns the query for all its entries. */
-    public <T, K, V> MapIndex<T, K, V> declare(Store store, IndexDefinition<T, K, V> definition) {
-        return new StoreIndex<>(store, definition, register(definition), Selection.ALL);
+    public <T, K, V> MapIndex<K, V, T> declare(Store store, IndexDefinition<T, K, V> definition) {
+        Declared known = byId.get(definition.id);
+        if (known != null && !definition.agreesWith(known.worker.samples())) {
+            throw ApiMapping.invalid(definition.id + ": This node already has the index with a function that gives"
+                    + " other terms. Use another name, or another version with MapIndex.Extractor.versioned.");
+        }
+        return new StoreIndex<>(store, definition, known != null ? known : register(definition), Selection.ALL);
     }
 
     private synchronized Declared register(IndexDefinition<?, ?, ?> definition) {
@@ -112,8 +117,7 @@ public final class NodeIndexes {
         try {
             List<ShardEndpoint> replicas = replicas();
             for (Declared index : all) {
-                index.worker.follow(replicas);
-                index.worker.function.review();
+                index.worker.review(replicas);
                 index.scans.function.review();
             }
         } finally {
@@ -137,8 +141,8 @@ public final class NodeIndexes {
             responder.reply(ByteWriter.encode(answer));
         };
         Futures.consume(
-                Futures.guarded(() ->
-                        new NodeSearch(host, index == null ? null : index.worker, request, host.readers).start(true)),
+                Futures.guarded(
+                        () -> new NodeSearch(host, index == null ? null : index.worker, request, host.readers).start()),
                 reply,
                 failure -> reply.accept(refusal));
     }

@@ -1,6 +1,10 @@
 package io.elastickv.embedded.internal.index;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
@@ -29,6 +33,17 @@ final class NodeSearch {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeSearch.class);
 
+    /**
+     * The clocks that decide which entries have expired. An entry may be left out only once the log has passed its
+     * expiry, so a search that finds a later expiry is repeated with the next clock.
+     */
+    private enum TimeSource {
+        /** A lease's time, which may be ahead of the leader's clock. */
+        LEASE,
+        LEADER,
+        LOG
+    }
+
     private final NodeIndexes.Host host;
     private final @Nullable IndexWorker worker;
     private final Request request;
@@ -51,7 +66,12 @@ final class NodeSearch {
         this.deadlineNanos = host.store().nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.waitMillis());
     }
 
-    CompletableFuture<Answer> start(boolean mayUseLeases) {
+    CompletableFuture<Answer> start() {
+        return start(TimeSource.LEASE);
+    }
+
+    private CompletableFuture<Answer> start(TimeSource clock) {
+        boolean mayUseLeases = clock == TimeSource.LEASE;
         List<ReplicaWait> waits = new ArrayList<>();
         Map<EventLoop, List<ReplicaWait>> byLoop = new LinkedHashMap<>();
         for (Shard shard : request.shards()) {
@@ -76,56 +96,60 @@ final class NodeSearch {
         return ready.thenComposeAsync(
                 statuses -> {
                     cancelTimer.run();
-                    Answer answer;
-                    try {
-                        answer = search(waits, statuses);
-                    } catch (RuntimeException | OutOfMemoryError e) {
+                    return Futures.guarded(() -> search(waits, statuses, clock)).exceptionally(failure -> {
                         LOG.debug(
-                                "{}: a replica could not be read, so the caller asks another replica",
+                                "{}: a search has failed, so the caller asks another replica",
                                 request.index(),
-                                e);
-                        answer = Answer.of(waits.size(), Status.UNAVAILABLE);
-                    }
-                    return answer == null ? start(false) : CompletableFuture.completedFuture(answer);
+                                failure);
+                        return Answer.of(waits.size(), Status.UNAVAILABLE);
+                    });
                 },
                 searcher);
     }
 
-    /** Returns null if the result depends on a lease's time, which may be ahead of the leader's clock. */
-    private @Nullable Answer search(List<ReplicaWait> waits, List<Status> statuses) {
+    private CompletableFuture<Answer> search(List<ReplicaWait> waits, List<Status> statuses, TimeSource clock) {
         if (worker == null) {
-            return new Answer(statuses, Matches.NONE, null, 0, List.of());
+            return completedFuture(new Answer(statuses, Matches.NONE, null, 0, List.of()));
         }
         IndexQuery query = request.query();
         List<ReplicaWait> ready = new ArrayList<>(waits);
         ready.removeIf(wait -> wait.outcome.join() != Status.ANSWERED);
         List<Matches> parts = new ArrayList<>();
+        List<CompletableFuture<CommandResult>> advances = new ArrayList<>();
         String failure = worker.function.obstacle();
         for (ReplicaWait wait : ready) {
             ReplicaIndex index = Objects.requireNonNull(wait.index);
-            long logMillis = storeOf(wait).logTimeMillis();
-            TableSearch search =
-                    new TableSearch(index.table, query.sharedBy(ready.size()), Math.max(logMillis, wait.readMillis));
+            long nowMillis = clock == TimeSource.LOG ? wait.logMillis : Math.max(wait.logMillis, wait.readMillis);
+            TableSearch search = new TableSearch(index.table, query.sharedBy(ready.size()), nowMillis);
             parts.add(search.run());
-            if (wait.underLease && search.latestExpiryMillis > logMillis) {
-                return null;
+            if (search.latestExpiryMillis > wait.logMillis) {
+                if (wait.underLease) {
+                    return start(TimeSource.LEADER);
+                }
+                advances.add(advanceTime(wait));
             }
             failure = search.failure != null ? search.failure : failure;
             search.failedKeys.forEach(key -> index.retry(Rows.concat(prefix, key)));
+        }
+        if (!advances.isEmpty()) {
+            return Futures.all(advances.stream()).thenCompose(done -> start(TimeSource.LOG));
         }
         Matches matches = Matches.merge(query, parts);
         matches = query.detail() == Detail.VALUES ? withValues(matches, ready) : matches;
         for (ReplicaWait wait : ready) {
             if (Objects.requireNonNull(wait.replica).stateMachine().state() != wait.state) {
-                return Answer.of(waits.size(), Status.MOVED);
+                return completedFuture(Answer.of(waits.size(), Status.MOVED));
             }
         }
-        return new Answer(
-                statuses,
-                matches,
-                failure,
-                worker.id,
-                request.checkedWorker() == worker.id ? List.of() : worker.samples());
+        List<IndexProtocol.Sample> samples = request.checkedWorker() == worker.id ? List.of() : worker.samples();
+        return completedFuture(new Answer(statuses, matches, failure, worker.id, samples));
+    }
+
+    private CompletableFuture<CommandResult> advanceTime(ReplicaWait wait) {
+        int shard = Objects.requireNonNull(wait.replica).group().groupId();
+        return host.store()
+                .future((requests, unused, completion) -> host.router()
+                        .writeTo(shard, new Command.AdvanceTime(wait.readMillis), deadlineNanos, completion));
     }
 
     /** Adds the current values, which may be newer than the rows. The caller checks that each value matches. */

@@ -31,10 +31,7 @@ final class PeerFunctions {
     /** Returns whether an answer can be used. Runs the application's code. */
     boolean agrees(String node, Answer answer, long nowNanos) {
         if (!answer.samples().isEmpty()) {
-            boolean agrees = answer.samples().stream()
-                    .allMatch(sample -> definition
-                            .termsOfStored(definition.prefix, sample.value())
-                            .isSame(new Terms(sample.terms(), false)));
+            boolean agrees = definition.agreesWith(answer.samples());
             if (byNode.size() >= MAX_PEERS) {
                 byNode.values().removeIf(Check::agrees);
             }

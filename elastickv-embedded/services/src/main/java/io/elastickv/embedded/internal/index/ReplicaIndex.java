@@ -9,16 +9,21 @@ import io.elastickv.embedded.internal.shard.MapChanges;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +47,10 @@ final class ReplicaIndex {
     private final Deque<MapChanges.Change> work = new ArrayDeque<>();
     private final Deque<MapChanges.StaleRange> staleRanges = new ArrayDeque<>();
     private final BitSet staleSlots = new BitSet();
+    private final StoredBytes.Account whileBuilding = StoredBytes.INDEX_BUILDS.open();
+    private final StoredBytes.Account whenBuilt = StoredBytes.HEAP.open();
+    private final AtomicReference<byte @Nullable []> lastFailedKey = new AtomicReference<>();
+    private volatile boolean retrying;
     private long takenSequence;
     private int stepsLeft;
     private volatile long appliedSequence;
@@ -92,11 +101,38 @@ final class ReplicaIndex {
 
     /** Computes the terms of an entry again, because a failure may have been temporary. */
     void retry(byte[] storeKey) {
+        retrying = true;
         changes.add(new MapChanges.StaleKey(KeySlot.of(storeKey), storeKey), storeKey.length);
+    }
+
+    /** Retries one failed entry. A success makes the worker retry the others. */
+    void retryOne() {
+        byte[] key = lastFailedKey.getAndSet(null);
+        if (key != null) {
+            retry(key);
+        }
+    }
+
+    /** Reports the table's size to the node's memory limit. */
+    synchronized void countMemory() {
+        long bytes = closed ? 0 : table.bytes();
+        whileBuilding.add((isBuilt() ? 0 : bytes) - whileBuilding.bytes());
+        whenBuilt.add((isBuilt() ? bytes : 0) - whenBuilt.bytes());
     }
 
     void beginTurn() {
         takenSequence = changes.drainTo(work, staleSlots);
+        Set<ByteKey> replaced = new HashSet<>(2 * work.size());
+        // Rotates the queue backwards, and keeps only the last write of each key.
+        for (int left = work.size(); left > 0; left--) {
+            MapChanges.Change change = work.removeLast();
+            byte[] key = change instanceof MapChanges.Written written
+                    ? written.key()
+                    : change instanceof MapChanges.StaleKey stale ? stale.key() : null;
+            if (key == null || replaced.add(new ByteKey(key))) {
+                work.addFirst(change);
+            }
+        }
         stepsLeft = STEPS_PER_TURN + work.size();
     }
 
@@ -130,7 +166,17 @@ final class ReplicaIndex {
     }
 
     void put(MapChanges.Written entry, Terms terms) {
+        long failures = table.failures.size();
         table.put(entry.slot(), Rows.rest(entry.key(), prefix.length), terms, entry.expiresAtMillis());
+        if (terms.failed()) {
+            lastFailedKey.set(entry.key());
+        } else if (retrying && table.failures.size() < failures) {
+            retrying = false;
+            TableSearch.visit(table.failures, KeyInterval.ALL, false, key -> {
+                staleSlots.set(KeySlot.of(Rows.concat(prefix, key)));
+                return true;
+            });
+        }
     }
 
     /** Returns whether another turn is needed. */
@@ -139,6 +185,7 @@ final class ReplicaIndex {
             return !closed;
         }
         appliedSequence = takenSequence;
+        countMemory();
         releaseWaiters();
         return false;
     }
@@ -183,7 +230,7 @@ final class ReplicaIndex {
         // Queries must notice the end before the sequence stops growing.
         closed = true;
         changes.cancel();
-        table.release();
+        countMemory();
         releaseWaiters();
     }
 }

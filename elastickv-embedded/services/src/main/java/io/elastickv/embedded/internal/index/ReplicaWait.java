@@ -28,13 +28,14 @@ final class ReplicaWait implements ReadCallback {
     final @Nullable ShardEndpoint replica;
     final SlotRange slots;
 
-    // The outcome ANSWERED publishes the next four fields.
+    // The outcome ANSWERED publishes the next five fields.
     @Nullable
     AppliedState state;
 
     @Nullable
     ReplicaIndex index;
 
+    long logMillis;
     long readMillis;
     boolean underLease;
 
@@ -106,6 +107,8 @@ final class ReplicaWait implements ReadCallback {
         readMillis = millis;
         underLease = leased;
         AppliedState present = replica().stateMachine().state();
+        // The index will include all writes before this time, such as a postponed expiry.
+        logMillis = replica().stateMachine().logTimeMillis();
         if (present != state) {
             state = present;
             transactionsEnded = present.system.intents.endOfWritesTo(prefix);

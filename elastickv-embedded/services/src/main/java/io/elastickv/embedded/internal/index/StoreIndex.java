@@ -6,11 +6,11 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.MapIndex;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.IndexLookup;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.KeyInterval;
-import io.elastickv.embedded.internal.shared.IndexLookup;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
@@ -26,7 +26,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link MapIndex}. This class holds the conditions, and runs {@link AsyncIndex} in blocking form. */
-final class StoreIndex<T, K, V> implements MapIndex<T, K, V>, IndexLookup<K> {
+final class StoreIndex<T, K, V> implements MapIndex<K, V, T>, IndexLookup<K> {
 
     /** An iterator starts with a small page, because many callers stop after a few entries. */
     private static final int FIRST_PAGE_ENTRIES = 64;
@@ -96,12 +96,12 @@ final class StoreIndex<T, K, V> implements MapIndex<T, K, V>, IndexLookup<K> {
     }
 
     @Override
-    public MapIndex<T, K, V> equalTo(T term) {
+    public MapIndex<K, V, T> equalTo(T term) {
         return with(selection.only(List.of(encode(term))));
     }
 
     @Override
-    public MapIndex<T, K, V> in(Collection<? extends T> terms) {
+    public MapIndex<K, V, T> in(Collection<? extends T> terms) {
         Set<byte[]> sorted = new TreeSet<>(KeyInterval.order(false));
         long bytes = 0;
         for (T term : terms) {
@@ -115,36 +115,36 @@ final class StoreIndex<T, K, V> implements MapIndex<T, K, V>, IndexLookup<K> {
     }
 
     @Override
-    public MapIndex<T, K, V> from(T term) {
+    public MapIndex<K, V, T> from(T term) {
         return with(selection.within(KeyInterval.ALL.atLeast(bound(term, false))));
     }
 
     @Override
-    public MapIndex<T, K, V> after(T term) {
+    public MapIndex<K, V, T> after(T term) {
         return with(selection.within(KeyInterval.ALL.atLeast(bound(term, true))));
     }
 
     @Override
-    public MapIndex<T, K, V> to(T term) {
+    public MapIndex<K, V, T> to(T term) {
         return with(selection.within(KeyInterval.ALL.before(bound(term, true))));
     }
 
     @Override
-    public MapIndex<T, K, V> before(T term) {
+    public MapIndex<K, V, T> before(T term) {
         return with(selection.within(KeyInterval.ALL.before(bound(term, false))));
     }
 
     @Override
-    public MapIndex<T, K, V> startingWith(T prefix) {
+    public MapIndex<K, V, T> startingWith(T prefix) {
         return withPrefix(definition.codec.encodeStart(Objects.requireNonNull(prefix, "prefix")));
     }
 
     @Override
-    public MapIndex<T, K, V> withComponents(Object... leading) {
+    public MapIndex<K, V, T> withComponents(Object... leading) {
         return withPrefix(definition.codec.encodePrefix(leading));
     }
 
-    private MapIndex<T, K, V> withPrefix(Bytes prefix) {
+    private MapIndex<K, V, T> withPrefix(Bytes prefix) {
         return with(selection.within(KeyInterval.withPrefix(checked(Rows.escape(UnsafeBytes.array(prefix))))));
     }
 
@@ -195,6 +195,11 @@ final class StoreIndex<T, K, V> implements MapIndex<T, K, V>, IndexLookup<K> {
     @Override
     public long delete() {
         return await(true, AsyncIndex::delete);
+    }
+
+    @Override
+    public void markOptional() {
+        declared.worker().optional = true;
     }
 
     @Override

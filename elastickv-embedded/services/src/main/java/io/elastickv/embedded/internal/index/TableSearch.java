@@ -128,7 +128,7 @@ final class TableSearch {
     }
 
     /** Visits keys until the visitor returns false, and returns whether the end of the interval was reached. */
-    private static boolean visit(KeyTree tree, KeyInterval interval, boolean reverse, Predicate<byte[]> visitor) {
+    static boolean visit(KeyTree tree, KeyInterval interval, boolean reverse, Predicate<byte[]> visitor) {
         KeyInterval rest = interval;
         while (!tree.isEmpty() && !rest.isEmpty()) {
             List<byte[]> keys = tree.keys(rest, reverse, ROWS_PER_READ);

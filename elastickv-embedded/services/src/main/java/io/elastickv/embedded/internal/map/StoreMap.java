@@ -417,12 +417,12 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     }
 
     @Override
-    public <T> MapIndex<T, K, V> index(String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends T> term) {
+    public <T> MapIndex<K, V, T> index(String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends T> term) {
         return services.indexes().declare(store, format.index(name, terms, term, false));
     }
 
     @Override
-    public <T> MapIndex<T, K, V> multiIndex(
+    public <T> MapIndex<K, V, T> multiIndex(
             String name, Codec<T> terms, MapIndex.Extractor<? super V, ? extends Collection<? extends T>> allTerms) {
         return services.indexes().declare(store, format.index(name, terms, allTerms, true));
     }

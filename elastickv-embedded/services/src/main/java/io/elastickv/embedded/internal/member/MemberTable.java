@@ -10,7 +10,9 @@ import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,12 @@ record MemberTable(long stamp, List<ClusterMember> members, List<Change> history
                 .filter(member -> member.name().equals(name))
                 .findAny()
                 .orElse(null);
+    }
+
+    Optional<ClusterMember> lastKnown(String name) {
+        return Stream.concat(history.stream().map(Change::member), members.stream())
+                .filter(member -> member.name().equals(name))
+                .reduce((earlier, later) -> later);
     }
 
     /** Returns whether the history shows that the member was removed. */

@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -149,6 +150,12 @@ public final class NodeMembers implements Members {
                 },
                 failWith);
         return result;
+    }
+
+    @Override
+    public Optional<ClusterMember> lastKnown(String name) {
+        list(store);
+        return list.table().lastKnown(name);
     }
 
     @Override

@@ -2,13 +2,16 @@ package io.elastickv.embedded.internal.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.MapIndex;
+import io.elastickv.api.OrderedCodecs;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,6 +38,15 @@ class FunctionVersionTest {
                 .isEqualTo(versionOf(appending(List.of(1))))
                 .isNotEqualTo(versionOf(appending(List.of(2))));
         assertThat(versionOf(appending(new Object()))).isEqualTo(versionOf(appending(new Object())));
+    }
+
+    @Test
+    void thePartsOfACodecCount() {
+        Function<Codec<?>, Long> version =
+                part -> FunctionVersion.of(Object::toString, false, Codecs.utf8(), OrderedCodecs.tuple(part));
+        assertThat(version.apply(OrderedCodecs.string()))
+                .isEqualTo(version.apply(OrderedCodecs.string()))
+                .isNotEqualTo(version.apply(OrderedCodecs.descending(OrderedCodecs.string())));
     }
 
     @Test

@@ -19,6 +19,9 @@ final class MemberTableTest {
     void aReaderReceivesTheChangesThatItMissedButANewReaderOnlyTheMembers() {
         MemberTable table = SEEN.with(List.of(B, C), 2).with(List.of(B), 3);
         assertThat(events(SEEN, table)).containsExactly("LEFT a", "JOINED c", "LEFT c");
+        assertThat(Stream.of("a", "b", "c", "d").flatMap(name -> table.lastKnown(name).stream()))
+                .map(ClusterMember::name)
+                .containsExactly("a", "b", "c");
         assertThat(events(MemberTable.EMPTY, table)).containsExactly("JOINED b");
         assertThat(events(table, table)).isEmpty();
     }

@@ -201,7 +201,8 @@ final class FullNodeWritesTest {
                 node.policies(null, Map.of("m", policy)),
                 null,
                 Runnable::run,
-                Runnable::run, null);
+                Runnable::run,
+                null);
         var map = new StoreMap<>(node.store, services, new MapFormat<>("m", Codecs.utf8(), Codecs.bytes()));
         Bytes at = map.storeKey("k");
         fullNodes.set("n1", false);

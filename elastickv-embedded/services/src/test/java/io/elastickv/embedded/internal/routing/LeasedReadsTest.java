@@ -189,7 +189,8 @@ final class LeasedReadsTest {
     private DistributedMap<Long, Long> mapWithTimeToIdle() {
         var bounds = new SizeBounds("n1", fixture.store, null);
         var policies = fixture.policies(bounds, Map.of("m", MapPolicy.none().withTimeToIdle(IDLE)));
-        var services = new MapServices(null, null, null, null, bounds, policies, null, Runnable::run, Runnable::run, null);
+        var services =
+                new MapServices(null, null, null, null, bounds, policies, null, Runnable::run, Runnable::run, null);
         var map = new StoreMap<>(fixture.store, services, new MapFormat<>("m", Codecs.int64(), Codecs.int64()));
         assertThat(map.policy().timeToIdle()).contains(IDLE);
         return map;

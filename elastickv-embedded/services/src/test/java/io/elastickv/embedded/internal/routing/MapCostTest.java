@@ -44,7 +44,8 @@ final class MapCostTest {
         fixture = new StoreFixture(directory).open();
         var bounds = new SizeBounds("n1", fixture.store, null);
         var policies = fixture.policies(bounds, Map.of());
-        var services = new MapServices(null, null, null, null, bounds, policies, null, Runnable::run, Runnable::run, null);
+        var services =
+                new MapServices(null, null, null, null, bounds, policies, null, Runnable::run, Runnable::run, null);
         map = new StoreMap<>(fixture.store, services, new MapFormat<>("m", Codecs.utf8(), Codecs.int64()));
     }
 

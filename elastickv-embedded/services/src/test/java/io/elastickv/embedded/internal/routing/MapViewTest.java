@@ -123,7 +123,16 @@ final class MapViewTest {
 
     private <V> ConcurrentMap<String, V> map(Codec<V> values) {
         var services = new MapServices(
-                null, null, null, null, null, fixture.policies(null, Map.of()), null, Runnable::run, Runnable::run, null);
+                null,
+                null,
+                null,
+                null,
+                null,
+                fixture.policies(null, Map.of()),
+                null,
+                Runnable::run,
+                Runnable::run,
+                null);
         return new StoreMap<>(fixture.store, services, new MapFormat<>("m", Codecs.utf8(), values)).asMap();
     }
 }

@@ -18,6 +18,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.SeedCount;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.shard.MapChanges;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -31,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -152,6 +155,49 @@ class IndexSimulationTest {
                     assertThat(index.keys(10)).containsExactly("good", "bad");
                 });
             }
+        });
+    }
+
+    @Test
+    void aQueryDoesNotMissAnEntryWhoseExpiryIsBeingPostponed() {
+        Scripts.script(life -> {
+            life.isIdle = true;
+            Instance member = life.startSettled(1).get(0);
+            member.tell(node -> {
+                var index = index(node, 0);
+                map(node)
+                        .withExpiry(Expiry.at(Instant.ofEpochMilli(member.wallMillis() + 500)))
+                        .put("k", "1:a");
+                assertThat(index.count()).isOne();
+                member.setDiskDelay(600 * MILLI);
+                var postponed = map(node).async().expire("k", Expiry.after(Duration.ofHours(1)));
+                member.park(510 * MILLI);
+                assertThat(postponed).isNotDone();
+                assertThat(index.keys(9)).containsExactly("k");
+            });
+        });
+    }
+
+    @Test
+    void theWorkerRetriesFailuresAndSkipsReplacedValues() {
+        Scripts.script(life -> {
+            Instance member = life.startSettled(1).get(0);
+            AtomicInteger calls = new AtomicInteger(-1_000_000);
+            member.tell(node -> {
+                map(node).putAll(IntStream.range(0, 1_000).boxed().collect(Collectors.toMap(i -> "k" + i, i -> "a")));
+                var index = map(node)
+                        .index("late", Codecs.utf8(), value -> value.repeat(Integer.signum(calls.incrementAndGet())));
+                assertThatThrownBy(index::count).isInstanceOf(CodecException.class);
+                member.park(SECOND);
+                calls.set(0);
+                member.park(2 * SECOND);
+                assertThat(index.count()).isEqualTo(1_000);
+                calls.set(0);
+                member.join(Futures.all(
+                        IntStream.range(0, 500).mapToObj(i -> map(node).async().put("k0", "b"))));
+                assertThat(index.equalTo("b").count()).isOne();
+                assertThat(calls).hasValueLessThan(50);
+            });
         });
     }
 

@@ -15,6 +15,11 @@ public final class StoredBytes {
     public static final StoredBytes DISK = new StoredBytes();
 
     /**
+     * The heap of incomplete indexes. Such an index may turn out not to fit, and must not make a node refuse writes.
+     */
+    public static final StoredBytes INDEX_BUILDS = new StoredBytes();
+
+    /**
      * The accounts, each of which counts the bytes of one owner, such as a bucket. The references are weak. If a bucket
      * is never closed, its bytes leave the total when its account is garbage collected.
      */
