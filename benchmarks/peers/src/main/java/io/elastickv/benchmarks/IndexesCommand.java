@@ -20,7 +20,6 @@ import io.elastickv.benchmarks.measure.CompilerClock;
 import io.elastickv.benchmarks.measure.CpuClock;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Samples;
-import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.LocalCluster;
@@ -65,6 +64,9 @@ final class IndexesCommand implements Callable<Integer> {
     @Option(names = "--millis", description = "How long each measurement of a query lasts.")
     private int millis = 400;
 
+    @Option(names = "--puts", description = "Measures the cost of an index for puts, instead of the queries.")
+    private boolean measuresPuts;
+
     @Mixin
     private Workspace workspace = new Workspace();
 
@@ -79,17 +81,24 @@ final class IndexesCommand implements Callable<Integer> {
         }
         ProcessUsage.printMachine();
         var settings = new BenchmarkCluster.Settings(8, StorageEngine.HEAP);
+        if (measuresPuts) {
+            try (TemporaryDirectory directory = workspace.create();
+                    var cluster = new BenchmarkCluster(settings, directory.path())) {
+                comparePuts(cluster);
+                return 0;
+            }
+        }
         try (TemporaryDirectory directory = workspace.create();
                 var plain = new BenchmarkCluster(settings, directory.path().resolve("plain"));
                 var leased = new BenchmarkCluster(
                         settings.with(Elastickv::leaseReads), directory.path().resolve("leased"))) {
             addElastickv("Elastickv", plain, entries);
             addElastickv("Elastickv with leases", leased, entries);
-            long failed = comparePuts(plain);
+
             addElastickv("Elastickv, ten times the entries", plain, 10 * entries);
             addHazelcast();
             compareQueries();
-            return failed == 0 ? 0 : 1;
+            return 0;
         } finally {
             Hazelcast.shutdownAll();
         }
@@ -113,11 +122,11 @@ final class IndexesCommand implements Callable<Integer> {
 
     private static void fill(int size, BiFunction<String, Ticket, CompletableFuture<?>> put)
             throws InterruptedException {
-        if (ClosedLoop.complete(
-                        size / ROWS_PER_USER * (long) ROWS_PER_USER,
-                        512,
-                        i -> put.apply("ticket" + i, new Ticket(user(i, size), PAYLOAD)))
-                > 0) {
+        write(size - size % ROWS_PER_USER, 512, i -> put.apply("ticket" + i, new Ticket(user(i, size), PAYLOAD)));
+    }
+
+    private static void write(int count, int inFlight, ClosedLoop.Operation put) throws InterruptedException {
+        if (ClosedLoop.complete(count, inFlight, put) > 0) {
             throw new IllegalStateException("some entries could not be written");
         }
     }
@@ -168,23 +177,37 @@ final class IndexesCommand implements Callable<Integer> {
     }
 
     /** Every put gives its entry another term, which is the most expensive case. */
-    private long comparePuts(BenchmarkCluster cluster) throws InterruptedException {
+    private void comparePuts(BenchmarkCluster cluster) throws InterruptedException {
+        cluster.node(0).admin().setAutomation(Automation.OFF, Duration.ofMinutes(1));
         var indexed = maps(cluster, "with");
-        indexes(indexed).forEach(MapIndex::count);
-        Duration window = Duration.ofMillis(4L * millis);
-        return new Turns(window.multipliedBy(3), window, ROUNDS)
-                .compare(
-                        "64 puts in flight, with one index against none",
-                        () -> puts(indexed),
-                        () -> puts(maps(cluster, "none")));
+        var indexes = indexes(indexed);
+        Samples ratios = new Samples();
+        for (int round = -ROUNDS; round < 3 * ROUNDS; round++) {
+            // The time ends only when all nodes have indexed the last put.
+            double with = putSeconds(
+                    indexed,
+                    () -> indexes.stream()
+                            .map(index -> index.async().count())
+                            .toList()
+                            .forEach(CompletableFuture::join));
+            double without = putSeconds(maps(cluster, "none"), () -> {});
+            if (round >= 0) {
+                ratios.add(without / with);
+            }
+        }
+        System.out.println("throughput of 64 puts in flight, with one index against none: " + ratios.format("%.2f"));
     }
 
-    private ClosedLoop puts(List<DistributedMap<String, Ticket>> maps) {
+    private double putSeconds(List<DistributedMap<String, Ticket>> maps, Runnable finish) throws InterruptedException {
         var views = maps.stream().map(DistributedMap::async).toList();
-        return new ClosedLoop(
+        long startNanos = System.nanoTime();
+        write(
+                entries / 2,
+                64,
                 i -> views.get((int) (i % 3))
-                        .put("ticket" + anyNumber() % entries, new Ticket(user(anyNumber(), entries), PAYLOAD)),
-                64);
+                        .put("ticket" + anyNumber() % entries, new Ticket(user(anyNumber(), entries), PAYLOAD)));
+        finish.run();
+        return ProcessUsage.secondsSince(startNanos);
     }
 
     private void compareQueries() {

@@ -18,10 +18,10 @@ import java.util.function.BiConsumer;
  */
 final class IndexTable implements KeyTree.Pages {
 
-    private static final int LEAF_KEYS = 48;
+    private static final int LEAF_KEYS = 32;
 
     /** A key's share of the objects above the pages. */
-    private static final int OVERHEAD_BYTES = 5;
+    private static final int OVERHEAD_BYTES = 6;
 
     private static final int EXPIRES = 1;
     private static final int FAILED = 2;

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.index.IndexProtocol.IndexId;
 import io.elastickv.embedded.internal.index.IndexProtocol.Sample;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.MapChanges;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -32,8 +33,13 @@ final class IndexWorker {
 
     private static final Logger LOG = LoggerFactory.getLogger(IndexWorker.class);
 
-    /** Changes gather for this time, unless a query needs them. */
-    private static final long GATHER_NANOS = 20_000_000;
+    /** Changes gather for this time, unless a query needs them. Large batches find the trees in the CPU's cache. */
+    private static final long GATHER_NANOS = 500_000_000;
+
+    /** The memory for the changes that all workers of a node have not taken yet. */
+    static final long BACKLOG_BYTES = MemoryLimits.HERE.pendingBytes() / 8;
+
+    private static final long GATHER_BYTES = Math.min(2 << 20, BACKLOG_BYTES / 4);
 
     /** An index that has filled the node together with the data must fit again after a restart. */
     private static final double MAX_HEAP_USE_OF_BUILD = 1.07;
@@ -104,7 +110,10 @@ final class IndexWorker {
             Map<ShardStateMachine, ReplicaIndex> more = new LinkedHashMap<>(replicas);
             more.put(machine, index);
             replicas = more;
-            replica.group().loop().executeUnlessEnded(index.changes::start);
+            replica.group().loop().executeUnlessEnded(() -> {
+                index.changes.start();
+                wake();
+            });
         }
         return replicas.get(machine);
     }
@@ -164,7 +173,9 @@ final class IndexWorker {
     }
 
     private void wakeSoon() {
-        if (!gathering.get() && gathering.compareAndSet(false, true)) {
+        if (freeBacklogBytes.get() < BACKLOG_BYTES - GATHER_BYTES) {
+            wake();
+        } else if (!gathering.get() && gathering.compareAndSet(false, true)) {
             try {
                 host.store().scheduler().after(GATHER_NANOS, () -> {
                     gathering.set(false);

@@ -61,7 +61,7 @@ public final class NodeIndexes {
     private final Host host;
     private final Map<IndexId, Declared> byId = new ConcurrentHashMap<>();
     private final List<Declared> all = new CopyOnWriteArrayList<>();
-    private final AtomicLong freeBacklogBytes = new AtomicLong(MemoryLimits.HERE.pendingBytes() / 8);
+    private final AtomicLong freeBacklogBytes = new AtomicLong(IndexWorker.BACKLOG_BYTES);
     private final Semaphore asyncQueries = new Semaphore((int) (MemoryLimits.HERE.pendingBytes() >> 16));
     private final ByteBound served = new ByteBound(MemoryLimits.HERE.forwardedBytes() / 4);
 

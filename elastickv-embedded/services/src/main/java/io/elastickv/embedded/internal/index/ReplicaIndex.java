@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -120,12 +121,16 @@ final class ReplicaIndex {
         whenBuilt.add((isBuilt() ? bytes : 0) - whenBuilt.bytes());
     }
 
+    /** Takes the new changes, and keeps only the last write of each key. */
     void beginTurn() {
-        takenSequence = changes.drainTo(work, staleSlots);
-        Set<ByteKey> replaced = new HashSet<>(2 * work.size());
-        // Rotates the queue backwards, and keeps only the last write of each key.
-        for (int left = work.size(); left > 0; left--) {
-            MapChanges.Change change = work.removeLast();
+        List<MapChanges.Change> taken = new ArrayList<>(work);
+        work.clear();
+        takenSequence = changes.drainTo(taken, staleSlots);
+        // The stable sort keeps the order within a slot, and lets the worker visit the table's pages in order.
+        taken.sort(Comparator.comparingInt(MapChanges.Change::slot));
+        Set<ByteKey> replaced = new HashSet<>(2 * taken.size());
+        for (int i = taken.size() - 1; i >= 0; i--) {
+            MapChanges.Change change = taken.get(i);
             byte[] key = change instanceof MapChanges.Written written
                     ? written.key()
                     : change instanceof MapChanges.StaleKey stale ? stale.key() : null;

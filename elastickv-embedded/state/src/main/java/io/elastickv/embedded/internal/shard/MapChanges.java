@@ -75,7 +75,6 @@ public final class MapChanges {
                 if (!cancelled) {
                     subscriptions.add(this);
                     staleSlots.or(owned);
-                    wake.run();
                 }
             }
         }
