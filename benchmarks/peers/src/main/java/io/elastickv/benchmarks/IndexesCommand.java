@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
 import java.util.function.IntToLongFunction;
+import java.util.function.LongUnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -176,36 +177,46 @@ final class IndexesCommand implements Callable<Integer> {
                 n -> maps.get(n % 3).aggregate(Aggregators.count(), Predicates.equal("user", user(n, entries))));
     }
 
-    /** Every put gives its entry another term, which is the most expensive case. */
     private void comparePuts(BenchmarkCluster cluster) throws InterruptedException {
         cluster.node(0).admin().setAutomation(Automation.OFF, Duration.ofMinutes(1));
-        var indexed = maps(cluster, "with");
+        comparePuts(cluster, "changed terms", i -> anyNumber() % entries, key -> anyNumber());
+        comparePuts(cluster, "unchanged terms", i -> anyNumber() % entries, key -> key);
+        comparePuts(cluster, "new entries", i -> anyNumber(), key -> key);
+    }
+
+    private void comparePuts(BenchmarkCluster cluster, String name, LongUnaryOperator keys, LongUnaryOperator users)
+            throws InterruptedException {
+        var indexed = maps(cluster, name + " 1");
         var indexes = indexes(indexed);
         Samples ratios = new Samples();
-        for (int round = -ROUNDS; round < 3 * ROUNDS; round++) {
+        for (int round = -ROUNDS; round < 2 * ROUNDS; round++) {
             // The time ends only when all nodes have indexed the last put.
             double with = putSeconds(
                     indexed,
+                    keys,
+                    users,
                     () -> indexes.stream()
                             .map(index -> index.async().count())
                             .toList()
                             .forEach(CompletableFuture::join));
-            double without = putSeconds(maps(cluster, "none"), () -> {});
+            double without = putSeconds(maps(cluster, name + " 0"), keys, users, () -> {});
             if (round >= 0) {
                 ratios.add(without / with);
             }
         }
-        System.out.println("throughput of 64 puts in flight, with one index against none: " + ratios.format("%.2f"));
+        System.out.println(name + ", 64 puts in flight, one index against none: " + ratios.format("%.2f"));
     }
 
-    private double putSeconds(List<DistributedMap<String, Ticket>> maps, Runnable finish) throws InterruptedException {
+    private double putSeconds(
+            List<DistributedMap<String, Ticket>> maps, LongUnaryOperator keys, LongUnaryOperator users, Runnable finish)
+            throws InterruptedException {
         var views = maps.stream().map(DistributedMap::async).toList();
         long startNanos = System.nanoTime();
-        write(
-                entries / 2,
-                64,
-                i -> views.get((int) (i % 3))
-                        .put("ticket" + anyNumber() % entries, new Ticket(user(anyNumber(), entries), PAYLOAD)));
+        write(entries / 2, 64, i -> {
+            long key = keys.applyAsLong(i);
+            return views.get((int) (i % 3))
+                    .put("ticket" + key, new Ticket(user(users.applyAsLong(key), entries), PAYLOAD));
+        });
         finish.run();
         return ProcessUsage.secondsSince(startNanos);
     }

@@ -93,7 +93,8 @@ final class FunctionVersion extends ObjectOutputStream {
         } else if (part != null) {
             Class<?> type = part instanceof Class<?> named ? named : part.getClass();
             writeChars(addRoot(type));
-            if (part instanceof Codec<?> && type.getPackage().equals(Codec.class.getPackage())) {
+            if ((part instanceof Codec<?> || part instanceof Record)
+                    && type.getPackage().equals(Codec.class.getPackage())) {
                 for (Field field : type.getDeclaredFields()) {
                     if (!Modifier.isStatic(field.getModifiers())
                             && !ClassLoader.class.isAssignableFrom(field.getType())

@@ -45,23 +45,7 @@ public final class KeyTree {
          */
         byte[] floor = NO_FLOOR;
 
-        /** The first bytes of the floor, which often decide a comparison without a cache miss. */
-        long floorStart;
-
         long size;
-
-        final void setFloor(byte[] key) {
-            floor = key;
-            floorStart = startOf(key);
-        }
-    }
-
-    private static long startOf(byte[] key) {
-        long start = 0;
-        for (int i = 0; i < Long.BYTES; i++) {
-            start = start << 8 | (i < key.length ? key[i] & 0xff : 0);
-        }
-        return start;
     }
 
     private static final class Leaf extends Node {
@@ -83,19 +67,16 @@ public final class KeyTree {
 
         Branch(List<? extends Node> children) {
             this.children = new ArrayList<>(children);
-            this.setFloor(children.get(0).floor);
+            this.floor = children.get(0).floor;
             this.size = children.stream().mapToLong(child -> child.size).sum();
         }
 
         int indexOf(byte[] key) {
-            long start = startOf(key);
             int low = 0;
             int high = children.size() - 1;
             while (low < high) {
                 int middle = (low + high + 1) >>> 1;
-                Node child = children.get(middle);
-                int order = Long.compareUnsigned(child.floorStart, start);
-                if (order < 0 || (order == 0 && Arrays.compareUnsigned(child.floor, key) <= 0)) {
+                if (Arrays.compareUnsigned(children.get(middle).floor, key) <= 0) {
                     low = middle;
                 } else {
                     high = middle - 1;
@@ -259,7 +240,7 @@ public final class KeyTree {
             int half = keys.size() / 2;
             Leaf upper = newLeaf(keys.subList(half, keys.size()));
             // The shortest separator needs the least heap.
-            upper.setFloor(Arrays.copyOf(keys.get(half), Arrays.mismatch(keys.get(half - 1), keys.get(half)) + 1));
+            upper.floor = Arrays.copyOf(keys.get(half), Arrays.mismatch(keys.get(half - 1), keys.get(half)) + 1);
             setKeys(leaf, keys.subList(0, half));
             return upper;
         }
@@ -326,7 +307,7 @@ public final class KeyTree {
             if (lower.size() + upper.size() > MAX_CHILDREN / 2) {
                 return false;
             }
-            upper.get(0).setFloor(right.floor);
+            upper.get(0).floor = right.floor;
             lower.addAll(upper);
             left.size += right.size;
         }
@@ -373,7 +354,7 @@ public final class KeyTree {
             List<byte[]> keys = leaf.keys();
             List<byte[]> inside = keys.subList((int) Math.max(0, from), (int) Math.min(to, leaf.size));
             Leaf part = newLeaf(inside);
-            part.setFloor(inside.get(0));
+            part.floor = inside.get(0);
             removed.add(part);
             inside.clear();
             setKeys(leaf, keys);
@@ -418,7 +399,7 @@ public final class KeyTree {
                 collectLeaves(child, i == 0 ? floor : child.floor, into);
             }
         } else {
-            node.setFloor(floor);
+            node.floor = floor;
             into.add(node);
         }
     }
