@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.engine;
 
 import io.elastickv.api.ClusterEvent;
+import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.UpgradeDelay;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,11 @@ public interface EngineHost {
 
     /** Sends an event to the application's listeners. */
     void fire(ClusterEvent event);
+
+    /** Publishes the event for a node's new attributes, if the application's attributes have changed. */
+    default void attributesReceived(String node, Map<String, String> before, Map<String, String> now) {
+        NodeAttributes.change(node, before, now).ifPresent(this::fire);
+    }
 
     /** Tells a storage-less node the leader. Must be called on the event loop. */
     void leaderChanged(long term, @Nullable String leader);

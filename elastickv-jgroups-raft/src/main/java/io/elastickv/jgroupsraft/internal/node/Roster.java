@@ -2,7 +2,6 @@ package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.NodeInfo;
-import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.engine.EngineHost;
 import io.elastickv.embedded.internal.engine.EngineRoster;
@@ -143,8 +142,7 @@ final class Roster implements EngineRoster {
         if (before == null) {
             host.fire(new ClusterEvent.NodeReachable(from));
         }
-        NodeAttributes.change(from, before == null ? Map.of() : before.status.attributes(), status.attributes())
-                .ifPresent(host::fire);
+        host.attributesReceived(from, before == null ? Map.of() : before.status.attributes(), status.attributes());
         changed.run();
         return before == null;
     }
