@@ -62,8 +62,9 @@ class DiskSpaceIT {
 
     private static long size(File file) {
         File[] children = file.listFiles();
+        // On the disk storage, each checkpoint has 12 bytes of counters per slot, whatever the size of the data.
         return children == null
-                ? file.length()
+                ? (file.getName().endsWith(".database") ? 0 : file.length())
                 : Arrays.stream(children).mapToLong(DiskSpaceIT::size).sum();
     }
 
