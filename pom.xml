@@ -111,6 +111,7 @@
 
         <!-- Test libraries. Lettuce 6 is the last major version that uses Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
+        <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
         <junit.version>5.14.4</junit.version>
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>
