@@ -8,7 +8,6 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
-import io.elastickv.api.SlotRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
@@ -18,7 +17,6 @@ import io.elastickv.embedded.internal.client.call.ShardCalls;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
@@ -29,11 +27,9 @@ import io.elastickv.embedded.internal.routing.FenceDeadlines;
 import io.elastickv.embedded.internal.routing.FullNodes;
 import io.elastickv.embedded.internal.routing.LeasedReads;
 import io.elastickv.embedded.internal.routing.Requests;
-import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Scheduler;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
-import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.time.Duration;
 import java.util.Collection;
@@ -142,10 +138,9 @@ public final class Store {
         return router.fullNodes();
     }
 
-    /** Returns the full nodes among the nodes that store a slot. */
-    public List<String> fullReplicasOf(int slot) {
-        RouteTable table = router.table();
-        return table == null ? List.of() : router.fullNodes().among(table.ofSlot(slot));
+    /** Returns what this node knows about the owners of slots. */
+    public KnownShards shards() {
+        return new KnownShards(router);
     }
 
     /** Returns the blocking API of this store. */
@@ -239,32 +234,6 @@ public final class Store {
     }
 
     /**
-     * Splits an inclusive slot range at the known shard boundaries, so that the caller can query the shards in
-     * parallel. The resulting ranges are in slot order.
-     */
-    public List<SlotRange> byOwner(int first, int last) {
-        RouteTable table = router.table();
-        if (first > last) {
-            return List.of();
-        }
-        return table == null
-                ? List.of(new SlotRange(first, last))
-                : table.runs().stream()
-                        .filter(run -> run.last() >= first && run.first() <= last)
-                        .map(run -> new SlotRange(Math.max(first, run.first()), Math.min(last, run.last())))
-                        .toList();
-    }
-
-    /** Returns whether the node is in a cluster and knows a leader for each shard that owns some of these slots. */
-    public boolean knowsLeadersOf(SlotRange slots) {
-        RouteTable table = router.table();
-        return table != null
-                && table.runs().stream()
-                        .filter(run -> run.last() >= slots.first() && run.first() <= slots.last())
-                        .allMatch(run -> run.owner().leader() != null);
-    }
-
-    /**
      * Runs an asynchronous operation and blocks until the operation completes. The function receives a store whose
      * futures complete on the calling thread (see {@link CallerThread}).
      *
@@ -301,22 +270,8 @@ public final class Store {
 
     public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
         Call<CommandResult> call = ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result);
-        boolean permitted = isActive(ClusterFeature.SERVICE_COMMANDS) || isOfFirstVersion(command);
+        boolean permitted = isActive(ClusterFeature.SERVICE_COMMANDS) || ShardCalls.isOfFirstVersion(command);
         return future(permitted ? call : ShardCalls.since(ClusterFeature.SERVICE_COMMANDS, call));
-    }
-
-    /**
-     * Returns whether nodes of cluster version 1 understand the command, so that it may be sent before version 2 is
-     * active. This method accepts only atomic batches with simple conditions, which version 1 uses to commit Redis
-     * transactions.
-     */
-    private static boolean isOfFirstVersion(Command command) {
-        return command instanceof Command.AtomicBatch batch
-                && batch.requirements().stream()
-                        .map(Command.Requirement::condition)
-                        .allMatch(condition -> condition instanceof Precondition.Absent
-                                || condition instanceof Precondition.VersionIs
-                                || condition instanceof Precondition.Unchanged);
     }
 
     /** Reads keys of one slot atomically, with a query that every cluster version understands. */
@@ -364,32 +319,12 @@ public final class Store {
      * 0089).
      */
     public CompletableFuture<Boolean> letLeaderCatchUp(int slot) {
-        ShardEndpoint local = localEndpoint(slot);
+        ShardEndpoint local = shards().localEndpoint(slot);
         if (local == null || !local.group().mayTrailFollower()) {
             return CompletableFuture.completedFuture(true);
         }
         return future((ignored, deadlineNanos, completion) ->
                 local.group().loop().afterIteration(() -> completion.success(true)));
-    }
-
-    /** Returns the local replica of the shard that owns a slot, or null if this node has none. */
-    public @Nullable ShardStateMachine localReplica(int slot) {
-        ShardEndpoint local = localEndpoint(slot);
-        return local == null ? null : local.stateMachine();
-    }
-
-    /**
-     * Returns the milliseconds by which the clock of a slot's shard is ahead of this node's wall clock, for example
-     * because an earlier leader's clock was wrong. Returns 0 if this node has no replica of the shard.
-     */
-    public long clockAheadMillis(int slot) {
-        ShardEndpoint local = localEndpoint(slot);
-        return local == null ? 0 : local.group().clockAheadMillis();
-    }
-
-    private @Nullable ShardEndpoint localEndpoint(int slot) {
-        RouteTable table = router.table();
-        return table == null ? null : router.endpoint(table.ofSlot(slot).id());
     }
 
     /** Sends a range query to the shard that owns the query's slot. */

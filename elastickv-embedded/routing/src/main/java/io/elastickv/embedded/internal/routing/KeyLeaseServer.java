@@ -129,7 +129,8 @@ final class KeyLeaseServer {
             long limit = Math.min(fetch.maxBytes(), maxValueBytes);
             for (long left = limit; left > 0 && values.size() < keys.size(); ) {
                 // The result is not a Value if the key expires by the horizon, is locked or is in another shard.
-                QueryResult result = replica.queryCached(new Query.Get(keys.get(values.size())), fetch.horizonMillis());
+                QueryResult result = replica.leaseReader()
+                        .queryCached(new Query.Get(keys.get(values.size())), fetch.horizonMillis());
                 QueryResult.Value found = result instanceof QueryResult.Value value ? value : null;
                 int length = found == null || found.value() == null
                         ? 0

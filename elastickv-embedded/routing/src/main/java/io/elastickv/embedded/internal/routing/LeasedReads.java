@@ -103,7 +103,7 @@ public final class LeasedReads {
                 return null;
             }
             Read read = new Read(replica, replica.stateMachine().appliedIndex(), new Query.Get(key));
-            if (!(counted(replica.queryUnderLease(read.query)) instanceof QueryResult.Value found)) {
+            if (!(counted(replica.leaseReader().queryUnderLease(read.query)) instanceof QueryResult.Value found)) {
                 return null;
             }
             StoredValue value = found.value();
@@ -117,7 +117,7 @@ public final class LeasedReads {
         // Values that are still current were also current at the moment of the last read.
         for (int i = 0; i < reads.size() - 1; i++) {
             Read read = reads.get(i);
-            if (!read.replica.isCurrent(read.query, values.get(i), read.index)) {
+            if (!read.replica.leaseReader().isCurrent(read.query, values.get(i), read.index)) {
                 return null;
             }
         }
@@ -130,7 +130,7 @@ public final class LeasedReads {
      */
     public boolean covers(byte[] key) {
         ShardEndpoint replica = replicaOf(key);
-        return replica != null && replica.offersLease(new Query.Get(key));
+        return replica != null && replica.leaseReader().offersLease(new Query.Get(key));
     }
 
     /** Returns the linearizable result of a query. A result of null counts as demand for a lease. */
@@ -143,7 +143,7 @@ public final class LeasedReads {
             KeyLeases held = keyLeases;
             if (held != null && client.local() == null && router.isActive(ClusterFeature.KEY_LEASES)) {
                 ShardEndpoint learner = learners.get(owner.id());
-                if (learner == null || !learner.offersLease(query)) {
+                if (learner == null || !learner.leaseReader().offersLease(query)) {
                     held.countMiss(client, query);
                 }
             }
@@ -163,14 +163,14 @@ public final class LeasedReads {
     private @Nullable QueryResult answer(@Nullable ShardClient client, Query query) {
         ShardEndpoint voter = client == null ? null : client.local();
         if (voter != null) {
-            return counted(voter.queryUnderLease(query));
+            return counted(voter.leaseReader().queryUnderLease(query));
         }
         KeyLeases held = keyLeases;
         if (client == null || held == null) {
             return null;
         }
         ShardEndpoint learner = learners.get(client.route().id());
-        QueryResult result = learner == null ? null : learner.queryUnderLease(query);
+        QueryResult result = learner == null ? null : learner.leaseReader().queryUnderLease(query);
         return counted(result != null ? result : held.query(client.route().id(), query));
     }
 

@@ -49,7 +49,7 @@ final class WriteTimeline {
 
     /** Records the current versions of all shards, which ends the current time interval and starts the next. */
     CompletableFuture<Void> mark() {
-        List<SlotRange> runs = store.byOwner(0, KeySlot.COUNT - 1);
+        List<SlotRange> runs = store.shards().byOwner(0, KeySlot.COUNT - 1);
         return Futures.all(runs.stream()
                         .map(run -> store.read(
                                 new TransactionQuery.Observe(run.first(), List.of(), false, false),

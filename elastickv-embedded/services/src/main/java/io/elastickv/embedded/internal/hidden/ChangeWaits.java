@@ -176,7 +176,7 @@ final class ChangeWaits {
             return below.getValue();
         }
         int lastFree = Objects.requireNonNullElse(setsByFirstSlot.higherKey(slot), KeySlot.COUNT) - 1;
-        SlotRange run = store.byOwner(firstFree, lastFree).stream()
+        SlotRange run = store.shards().byOwner(firstFree, lastFree).stream()
                 .filter(range -> range.first() <= slot && slot <= range.last())
                 .findFirst()
                 .orElse(new SlotRange(slot, slot));

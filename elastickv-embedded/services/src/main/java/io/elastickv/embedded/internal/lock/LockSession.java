@@ -250,7 +250,7 @@ final class LockSession {
         List<List<SlotNumber>> groups = new ArrayList<>();
         if (!items.isEmpty()) {
             for (SlotRange slots :
-                    store.byOwner(items.first().slot(), items.last().slot())) {
+                    store.shards().byOwner(items.first().slot(), items.last().slot())) {
                 Collection<SlotNumber> group =
                         items.subSet(new SlotNumber(slots.first(), 0), new SlotNumber(slots.last() + 1, 0));
                 if (!group.isEmpty()) {

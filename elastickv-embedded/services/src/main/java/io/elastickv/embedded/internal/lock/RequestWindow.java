@@ -55,7 +55,7 @@ final class RequestWindow {
 
     /** Returns the slots of the shard that owns a slot, as far as this node knows the shards. */
     static SlotRange shardOf(Store store, int slot) {
-        return store.byOwner(0, KeySlot.COUNT - 1).stream()
+        return store.shards().byOwner(0, KeySlot.COUNT - 1).stream()
                 .filter(range -> range.first() <= slot && slot <= range.last())
                 .findFirst()
                 .orElseGet(() -> new SlotRange(slot, slot));

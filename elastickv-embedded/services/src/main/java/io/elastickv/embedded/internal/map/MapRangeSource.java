@@ -35,7 +35,7 @@ final class MapRangeSource implements RangeSource {
 
     @Override
     public CompletableFuture<Long> count(Store store, KeyInterval keys) {
-        return Futures.all(store.byOwner(0, KeySlot.COUNT - 1).stream()
+        return Futures.all(store.shards().byOwner(0, KeySlot.COUNT - 1).stream()
                         .map(slots -> count(store, keys, slots.first(), slots.last())))
                 .thenApply(counts -> counts.stream().mapToLong(Long::longValue).sum());
     }

@@ -89,7 +89,7 @@ final class MergingReader implements RangeSource.Reader {
     public CompletableFuture<RangeSource.Chunk> next(Store store, int wanted) {
         if (!started) {
             started = true;
-            store.byOwner(0, KeySlot.COUNT - 1).forEach(slots -> drained.add(new Run(slots, keys)));
+            store.shards().byOwner(0, KeySlot.COUNT - 1).forEach(slots -> drained.add(new Run(slots, keys)));
         }
         while (merged.size() < Math.min(wanted, BUFFER_ENTRIES) && mergedBytes < BUFFER_BYTES && !isExhausted()) {
             if (!drained.isEmpty()) {

@@ -173,7 +173,7 @@ public final class PolicyUpdates {
     private CompletableFuture<Boolean> findDifferentCopy() {
         Bytes key = PolicyTable.key(store.scheduler().random().nextInt(PolicyTable.COPIES));
         CompletableFuture<Boolean> none = CompletableFuture.completedFuture(false);
-        return store.localReplica(KeySlot.of(key)) == null
+        return store.shards().localReplica(KeySlot.of(key)) == null
                 ? none
                 : differs(key, ReadConsistency.local())
                         .thenCompose(here -> here ? differs(key, ReadConsistency.linearizable()) : none);

@@ -135,7 +135,7 @@ public final class NodeMessages implements MessageBus {
     }
 
     private int firstSlotOfShard(int slot) {
-        List<SlotRange> shards = store.byOwner(0, slot);
+        List<SlotRange> shards = store.shards().byOwner(0, slot);
         return shards.isEmpty() ? 0 : shards.get(shards.size() - 1).first();
     }
 

@@ -178,7 +178,7 @@ final class GuessedReads {
 
     /** Returns the state of a key in this node's replica, or null if this node has no replica of the key. */
     private RecordedRead.@Nullable OfKey readLocalReplica(byte[] key, boolean withValue, long nowMillis) {
-        ShardStateMachine replica = store.localReplica(KeySlot.of(key));
+        ShardStateMachine replica = store.shards().localReplica(KeySlot.of(key));
         if (replica == null) {
             return null;
         }

@@ -111,7 +111,8 @@ final class TransactionAttempt implements AutoCloseable {
         long reported = draft.reads.leaderMillis(key);
         return reported != 0
                 ? reported
-                : wallMillis() + leaderClockOffset.orElseGet(() -> store.clockAheadMillis(KeySlot.of(key)));
+                : wallMillis()
+                        + leaderClockOffset.orElseGet(() -> store.shards().clockAheadMillis(KeySlot.of(key)));
     }
 
     /**
@@ -403,8 +404,9 @@ final class TransactionAttempt implements AutoCloseable {
      * then sends all writes.
      */
     private boolean isProbablyUnwatched(Bytes key) {
-        ShardStateMachine replica =
-                first && store.isActive(ClusterFeature.COMPACT_WRITES) ? store.localReplica(KeySlot.of(key)) : null;
+        ShardStateMachine replica = first && store.isActive(ClusterFeature.COMPACT_WRITES)
+                ? store.shards().localReplica(KeySlot.of(key))
+                : null;
         return replica != null && !replica.system().feeds.mayBeWatched(UnsafeBytes.array(key));
     }
 

@@ -118,7 +118,7 @@ public final class ChangePolls {
 
     /** Returns whether this node knows a leader for each shard that can contain the keys. */
     boolean isServing(KeySelector keys) {
-        return store.knowsLeadersOf(slotsOf(keys));
+        return store.shards().knowsLeadersOf(slotsOf(keys));
     }
 
     boolean hasWaitTimedOut() {
@@ -139,7 +139,7 @@ public final class ChangePolls {
 
     /** Like {@link #now(Store, KeySelector)}, but the cursor covers only the given slots. */
     public CompletableFuture<Cursor> now(Store store, KeySelector keys, SlotRange watched) {
-        return Futures.all(store.byOwner(watched.first(), watched.last()).stream()
+        return Futures.all(store.shards().byOwner(watched.first(), watched.last()).stream()
                         .map(slots -> latestPositions(store, keys, slots.first(), slots.last(), new ArrayList<>())))
                 .thenApply(all -> {
                     waitTimedOut = false;

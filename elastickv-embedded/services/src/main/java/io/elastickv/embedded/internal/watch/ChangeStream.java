@@ -119,6 +119,7 @@ final class ChangeStream<K, V> {
         int first = Math.max(from, watched.get(0).first());
         int last = Math.min(to, watched.get(watched.size() - 1).last());
         polls.store()
+                .shards()
                 .byOwner(first, last)
                 .forEach(slots -> poll(slots.first(), slots.last(), false, new PollPace(), 0));
     }

@@ -22,7 +22,7 @@ public final class MapPages {
 
     /** Returns all slots in order, divided into ranges that each belong to one shard as far as this node knows. */
     public List<SlotRange> slotsByShard() {
-        return store.byOwner(0, KeySlot.COUNT - 1);
+        return store.shards().byOwner(0, KeySlot.COUNT - 1);
     }
 
     /**

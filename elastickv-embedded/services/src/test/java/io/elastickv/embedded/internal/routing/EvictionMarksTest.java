@@ -131,7 +131,7 @@ final class EvictionMarksTest {
 
     private List<Bytes> sample(int size) {
         List<ShardStateMachine> replicas =
-                List.of(node.store.localReplica(0), node.store.localReplica(KeySlot.COUNT - 1));
+                List.of(node.store.shards().localReplica(0), node.store.shards().localReplica(KeySlot.COUNT - 1));
         return EvictionSample.take(replicas, size, false, new SplittableRandom(1)).stream()
                 .map(candidate -> UnsafeBytes.wrap(candidate.key()))
                 .toList();

@@ -36,7 +36,7 @@ final class FailedQueriesTest {
                 }
             };
             node.store.blocking().put(Bytes.utf8("b"), Bytes.utf8("value"));
-            node.store.localReplica(0).store().fail(new IllegalStateException("a block is corrupt"));
+            node.store.shards().localReplica(0).store().fail(new IllegalStateException("a block is corrupt"));
             for (int i = 0; i < 10; i++) {
                 node.router.endpoint(0).queryLocally(new Query.Get(new byte[] {'b'}), reply);
             }

@@ -148,7 +148,7 @@ final class HiddenWritesTest {
     }
 
     private ShardStateMachine replica() {
-        return Objects.requireNonNull(node.store.localReplica(SLOT));
+        return Objects.requireNonNull(node.store.shards().localReplica(SLOT));
     }
 
     private Bytes call(Function<Transaction, Bytes> body) {

@@ -7,6 +7,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
+import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.routing.Completion;
@@ -106,5 +107,19 @@ public final class ShardCalls {
                     .add(key);
         }
         return parts;
+    }
+
+    /**
+     * Returns whether nodes of cluster version 1 understand the command, so that it may be sent before version 2 is
+     * active. This method accepts only atomic batches with simple conditions, which version 1 uses to commit Redis
+     * transactions.
+     */
+    public static boolean isOfFirstVersion(Command command) {
+        return command instanceof Command.AtomicBatch batch
+                && batch.requirements().stream()
+                        .map(Command.Requirement::condition)
+                        .allMatch(condition -> condition instanceof Precondition.Absent
+                                || condition instanceof Precondition.VersionIs
+                                || condition instanceof Precondition.Unchanged);
     }
 }

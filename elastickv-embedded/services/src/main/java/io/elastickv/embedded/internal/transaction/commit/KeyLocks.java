@@ -108,7 +108,7 @@ public final class KeyLocks implements AutoCloseable {
         if (!store.isActive(ClusterFeature.WAIT_QUEUES)) {
             return lockWithIntents(flatten(bySlot));
         }
-        for (SlotRange shard : store.byOwner(0, KeySlot.COUNT - 1)) {
+        for (SlotRange shard : store.shards().byOwner(0, KeySlot.COUNT - 1)) {
             List<Lock> inShard = flatten(bySlot.subMap(shard.first(), true, shard.last(), true));
             if (!inShard.isEmpty()) {
                 granted = granted.thenCompose(

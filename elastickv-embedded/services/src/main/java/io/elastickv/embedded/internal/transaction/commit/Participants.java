@@ -38,7 +38,7 @@ final class Participants {
         if (items.size() == 1) {
             return List.of(List.copyOf(items));
         }
-        int[] firstSlots = store.byOwner(0, KeySlot.COUNT - 1).stream()
+        int[] firstSlots = store.shards().byOwner(0, KeySlot.COUNT - 1).stream()
                 .mapToInt(SlotRange::first)
                 .toArray();
         Map<Integer, List<T>> groups = new LinkedHashMap<>();

@@ -57,7 +57,7 @@ public final class GrowthCheck {
     }
 
     private static boolean isOnFullNode(Store store, Bytes key) {
-        return !store.fullReplicasOf(KeySlot.of(key)).isEmpty();
+        return !store.shards().fullReplicasOf(KeySlot.of(key)).isEmpty();
     }
 
     private static Draft.Write writeOf(Draft draft, Bytes key) {
@@ -72,7 +72,7 @@ public final class GrowthCheck {
         boolean mayUseReserve = draft.mayUseReserve;
         for (Bytes key : keys) {
             long growth = growthOf(draft, key);
-            store.fullReplicasOf(KeySlot.of(key)).forEach(node -> byFullNode.merge(node, growth, Long::sum));
+            store.shards().fullReplicasOf(KeySlot.of(key)).forEach(node -> byFullNode.merge(node, growth, Long::sum));
             if (growth < 0) {
                 shrinking.add(key);
             }

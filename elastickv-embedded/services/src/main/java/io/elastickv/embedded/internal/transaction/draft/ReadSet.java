@@ -222,7 +222,7 @@ public final class ReadSet {
     /** Makes the first read, for keys of one slot, from a replica that may be behind. The commit validates the read. */
     public CompletableFuture<Boolean> readUnconfirmed(Store store, Collection<Bytes> wanted) {
         int slot = KeySlot.of(wanted.iterator().next());
-        ShardStateMachine replica = store.localReplica(slot);
+        ShardStateMachine replica = store.shards().localReplica(slot);
         local = replica == null ? null : new LocalSlot(replica, slot);
         // If the values exceed the limit, each body fetches only the values that it uses.
         return store.letLeaderCatchUp(slot)
@@ -326,7 +326,7 @@ public final class ReadSet {
         int lastFree = Objects.requireNonNullElse(shardsByFirstSlot.higherKey(slot), KeySlot.COUNT) - 1;
         ShardReads shard = new ShardReads(slot, slot);
         if (store.isActive(ClusterFeature.SHARD_READS)) {
-            for (SlotRange run : store.byOwner(firstFree, lastFree)) {
+            for (SlotRange run : store.shards().byOwner(firstFree, lastFree)) {
                 if (run.first() <= slot && slot <= run.last()) {
                     shard = new ShardReads(run.first(), run.last());
                 }
