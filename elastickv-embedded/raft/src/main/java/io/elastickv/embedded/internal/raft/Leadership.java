@@ -85,6 +85,22 @@ public final class Leadership {
         }
     }
 
+    /**
+     * Transfers the leadership because this node's log cannot be written at the moment. The target is a reachable voter
+     * that has acknowledged the whole log. This method has no effect if no such voter exists.
+     */
+    void handOverToCurrentVoter() {
+        if (core.transferTarget() != null) {
+            return;
+        }
+        for (PeerProgress peer : core.progress()) {
+            if (peer.voter() && peer.reachable() && peer.matchIndex() == core.lastIndex()) {
+                core.transferLeadership(peer.peer());
+                return;
+            }
+        }
+    }
+
     public Candidacy candidacy() {
         return core.candidacy();
     }

@@ -5,10 +5,8 @@ import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.contract.FreezeCallback;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
-import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.contract.GroupTransport;
-import io.elastickv.embedded.internal.raft.contract.MembershipCallback;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
@@ -16,45 +14,24 @@ import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.contract.StartingPoint;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
-import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.raft.core.model.Effects;
-import io.elastickv.embedded.internal.raft.core.model.Effects.FetchSnapshot;
-import io.elastickv.embedded.internal.raft.core.model.Effects.LogRead;
-import io.elastickv.embedded.internal.raft.core.model.Effects.Outbound;
 import io.elastickv.embedded.internal.raft.core.model.HistoryReplacedException;
-import io.elastickv.embedded.internal.raft.core.model.LogEntry;
-import io.elastickv.embedded.internal.raft.core.model.MemberChange;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
-import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
-import io.elastickv.embedded.internal.raft.core.model.Proposal;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One replica of a Raft group. The Raft algorithm is in {@link RaftCore}, which performs no I/O. This class passes
- * events to the core and performs the following actions for the core, which the code calls effects:
- *
- * <ul>
- *   <li>writing entries to the log
- *   <li>sending messages
- *   <li>applying committed entries to the state machine, and returning the results to the proposers
- *   <li>writing checkpoints and installing snapshots
- * </ul>
- *
- * <p>A message that depends on a log write, such as a vote, is held back until the write is durable.
+ * requests and events to the core, and {@link #process} runs the replica's parts in order. Among these parts,
+ * {@link EffectRunner} writes the log and sends messages, {@link Applying} applies committed entries, and
+ * {@link GroupCheckpoints} writes checkpoints.
  *
  * <p>The core and the transport identify members by their {@linkplain MemberId member IDs}. All other components
  * identify members by node name.
@@ -84,32 +61,23 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     private final ProposalQueue proposals;
     private final PendingReads reads;
     private final LongConsumer requestReadIndex;
-    private final Predicate<Snapshot> givesUpState;
     private final Applying applying;
     private final GroupCheckpoints checkpoints;
     private final LeaderPreference preference;
     private final Leadership leadership;
     private final LogCompaction compaction;
-    private final EntryReader entries;
     private final ShippingGate shipping;
     private final LogWrites writes;
     private final StatusPublisher publisher;
     private final GroupTimer timer;
-    private final ArrayDeque<Runnable> progressWaiters = new ArrayDeque<>(1);
+    private final GroupMembers members;
+    private final FollowerCommits followerCommits;
+    private final EffectRunner effects;
     private @Nullable LeaseKeeper leases;
-
-    /** The nodes whose followers are to commit the next proposals themselves. */
-    private final List<String> awaitingNodes = new ArrayList<>();
-
-    /** The last index that a follower may commit before this leader does, or 0 if there is none in this term. */
-    private volatile long followerCommitBound;
 
     /** Whether the group is in its event loop's queue of groups to process. Only the event loop accesses this field. */
     boolean dirty;
 
-    private final Map<String, Boolean> reachableNodes = new HashMap<>();
-    private Configuration knownConfiguration = Configuration.EMPTY;
-    private boolean recoversMemory;
     private boolean wasLeader;
     private boolean failed;
     private boolean closed;
@@ -145,7 +113,6 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         this.proposals = new ProposalQueue(answers);
         this.reads = new PendingReads(answers);
         this.requestReadIndex = core::read;
-        this.givesUpState = snapshot -> core.discardStateFor(snapshot.index());
         this.checkpoints = new GroupCheckpoints(
                 groupId,
                 loop,
@@ -154,7 +121,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
                 start.snapshots(),
                 start.bytesSinceNewest(),
                 () -> loop.markDirty(this));
-        this.entries = new EntryReader(this, log);
+        EntryReader entries = new EntryReader(this, log);
         this.shipping = new ShippingGate(this, core, entries, log::isIdle);
         ApplyGate gate = new ApplyGate(
                 stateMachine,
@@ -168,8 +135,10 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         this.compaction = new LogCompaction(this, core, snapshots, checkpoints);
         this.writes = new LogWrites(this, core.commitIndex());
         this.timer = new GroupTimer(loop, this);
-
-        this.recoversMemory = log.memoryLost();
+        this.members = new GroupMembers(this, core, log, proposals, preference, answers);
+        this.followerCommits = new FollowerCommits(core);
+        this.effects =
+                new EffectRunner(this, core, log, transport, writes, entries, applying, reads, checkpoints, compaction);
         this.publisher = new StatusPublisher(groupId, core, applying, checkpoints, listener);
     }
 
@@ -185,14 +154,12 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public void releaseTo(String node) {
-        if (!awaitingNodes.contains(node)) {
-            awaitingNodes.add(node);
-        }
+        followerCommits.request(node);
     }
 
     @Override
     public boolean mayTrailFollower() {
-        return followerCommitBound > status().appliedIndex();
+        return followerCommits.bound() > status().appliedIndex();
     }
 
     /** Starts the replica. */
@@ -230,20 +197,6 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         }
     }
 
-    /**
-     * Runs {@code task} once {@link #progress()} has current information about the followers. Normally the task runs
-     * immediately. The leader of an idle group may have suspended its heartbeats, however. In that case the leader
-     * first resumes the heartbeats, and the task runs after the followers have responded.
-     */
-    public void whenProgressIsCurrent(Runnable task) {
-        if (serves() && !core.isProgressCurrent()) {
-            progressWaiters.add(task);
-            wake();
-        } else {
-            task.run();
-        }
-    }
-
     @Override
     public int groupId() {
         return groupId;
@@ -266,17 +219,6 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     }
 
     /**
-     * Returns the newest configuration entry in the local log, whether committed or not, or null if the log has none.
-     * Thread-safe.
-     */
-    public @Nullable Configuration lastConfiguration() {
-        List<LogEntry> changes = log.configurationEntries();
-        return changes.isEmpty()
-                ? null
-                : Configuration.decode(changes.get(changes.size() - 1).payload());
-    }
-
-    /**
      * Returns the exception with which this replica stopped on finding that its data is no longer valid. Returns null
      * if that has not happened, in which case the replica's log and state can be reused. Thread-safe.
      *
@@ -290,20 +232,6 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     /** Returns whether the operator's acceptance of data loss still applied when this replica stopped. */
     public boolean acceptsLoss() {
         return core.acceptsLoss();
-    }
-
-    /**
-     * Returns the leader's view of each other member's progress, or an empty list if this replica is not the leader.
-     * Members are identified by member ID.
-     */
-    public List<PeerProgress> progress() {
-        loop.assertInLoop();
-        return failed || closed ? List.of() : core.progress();
-    }
-
-    /** Returns the newest configuration, whether committed or not. Members are identified by member ID. */
-    public Configuration configuration() {
-        return core.configuration();
     }
 
     @Override
@@ -331,7 +259,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             return;
         }
         if (log.isStalled() && core.role() == Role.LEADER) {
-            guarded(this::handOverToCurrentVoter);
+            guarded(leadership::handOverToCurrentVoter);
             callback.notProposed(Refusal.OVERLOADED, null);
             return;
         }
@@ -376,28 +304,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         loop.markDirty(this);
     }
 
-    /** Proposes a change to a single member of the group. */
-    public void changeMembers(MemberChange change, MembershipCallback callback) {
-        loop.assertInLoop();
-        if (failed || closed) {
-            callback.refused("the replica has failed or is closed");
-            return;
-        }
-        wake();
-        Proposal outcome;
-        try {
-            outcome = core.changeMembers(change);
-        } catch (RuntimeException | Error e) {
-            callback.refused("the replica has failed");
-            fail("the consensus core failed", e);
-            return;
-        }
-        if (outcome instanceof Proposal.Accepted accepted) {
-            proposals.accepted(accepted.firstIndex(), accepted.term(), new MembershipOutcome(callback));
-        } else {
-            callback.refused(MembershipOutcome.refusal(outcome));
-        }
-        loop.markDirty(this);
+    /** Returns the members of the group. Thread-safe. */
+    public GroupMembers members() {
+        return members;
     }
 
     /** Returns the operations that influence which replica leads the group. */
@@ -470,28 +379,16 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         return !failed && !closed;
     }
 
+    boolean hasFailed() {
+        return failed;
+    }
+
     // ---- events from other nodes
 
     /** Handles a message from another replica. */
     public void receive(String fromMember, RaftMessage message) {
         loop.assertInLoop();
         guarded(() -> core.step(fromMember, message));
-    }
-
-    /** Handles a reachability hint from the failure detector. */
-    public void peerReachable(String node, boolean reachable) {
-        if (failed || closed) {
-            return;
-        }
-        reachableNodes.put(node, reachable);
-        preference.nodeReachable(node, reachable, loop.nowNanos());
-        guarded(() -> {
-            for (String member : core.configuration().members()) {
-                if (MemberId.node(member).equals(node)) {
-                    core.peerReachable(member, reachable);
-                }
-            }
-        });
     }
 
     @Override
@@ -528,7 +425,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         }
     }
 
-    // ---- executing effects
+    // ---- processing
 
     /** Performs the log writes, messages and other actions that result from the events of this event-loop iteration. */
     void process(EventLoop.LoopBatch batch) {
@@ -544,36 +441,12 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             if (!gap.holdsReads(loop.nowNanos())) {
                 reads.submit(requestReadIndex, loop.nowNanos());
             }
-            if (!awaitingNodes.isEmpty()) {
-                releaseToAwaitingNodes();
-            }
+            followerCommits.release();
             if (leases != null) {
                 leases.followLoad();
             }
             shipping.advance();
-            carryOutAll(batch);
-            checkpoints.loadIfFetched(givesUpState);
-            Incoming incoming = checkpoints.takeIncoming();
-            if (incoming != null) {
-                // Install a received snapshot only after the call above has queued the Raft core's pending log writes.
-                // Installing queues a log record too. The pending writes stem from events before the installation, so
-                // they must reach the log first.
-                install(incoming, batch);
-                carryOutAll(batch);
-            }
-            Snapshot base = compaction.takeNewBase();
-            if (base != null) {
-                writes.addBase(base, batch);
-            }
-            if (recoversMemory && !core.memoryLost()) {
-                recoversMemory = false;
-                if (core.role() != Role.LEADER) {
-                    LOG.info(
-                            "{}: this replica has recovered the unsynced log entries that it may have lost",
-                            GroupName.of(groupId));
-                }
-                writes.addMemoryRecovered(batch);
-            }
+            effects.run(batch);
             if (applying.some()) {
                 loop.markDirty(this);
             }
@@ -592,7 +465,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             if (shipping.takeOwnershipChange()) {
                 writes.addCommittedChange(applying.index(), applying.commitIndex(), batch);
             }
-            hintReachable();
+            members.hintReachable();
             publisher.publish();
             if (core.isQuiescent() && !freeze.holds(loop.nowNanos()) && preference.isIdle()) {
                 long deadlineNanos = core.nextDeadlineNanos();
@@ -600,74 +473,14 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             } else {
                 timer.resume();
             }
-            if (!progressWaiters.isEmpty() && core.isProgressCurrent()) {
-                runProgressWaiters();
-            }
+            members.checkProgress();
         } catch (RuntimeException | Error e) {
             fail("the replica failed", e);
         }
     }
 
-    private void releaseToAwaitingNodes() {
-        for (String voter : core.configuration().voters()) {
-            if (awaitingNodes.contains(MemberId.node(voter))) {
-                core.releaseTo(voter);
-                followerCommitBound = core.role() == Role.LEADER ? core.lastIndex() : 0;
-            }
-        }
-        awaitingNodes.clear();
-    }
-
-    private void runProgressWaiters() {
-        while (!progressWaiters.isEmpty()) {
-            answers.deliver(progressWaiters.remove());
-        }
-    }
-
-    private void carryOutAll(EventLoop.LoopBatch batch) {
-        while (core.hasEffects() && !failed) {
-            carryOut(core.takeEffects(), batch);
-        }
-    }
-
-    private void carryOut(Effects effects, EventLoop.LoopBatch batch) {
-        if (leases != null) {
-            leases.publish(effects);
-        }
-        applying.committed(effects.commitIndex());
-        writes.add(effects, applying.commitIndex(), batch);
-        if (core.arbitratesPairs()) {
-            writes.addCommittedChange(core.configurationIndex(), applying.commitIndex(), batch);
-        }
-        List<Outbound> messages = effects.messages();
-        String refusedPeer = null;
-        for (int i = 0; i < messages.size(); i++) {
-            Outbound outbound = messages.get(i);
-            if (outbound.bulk()) {
-                if (outbound.to().equals(refusedPeer)
-                        || !transport.sendBulk(outbound.to(), groupId, outbound.message())) {
-                    refusedPeer = outbound.to();
-                    core.bulkRefused(outbound);
-                }
-            } else if (!outbound.afterDurable() || !writes.hold(outbound)) {
-                transport.send(outbound.to(), groupId, outbound.message());
-            }
-        }
-        if (effects.concernsReads()) {
-            effects.readsReady().forEach(reads::ready);
-            effects.readsFailed().forEach(read -> reads.failed(read, nodeOf(read.leaderHint())));
-            effects.logReads().forEach(this::readForPeer);
-        }
-        FetchSnapshot fetch = effects.fetchSnapshot();
-        if (fetch != null) {
-            checkpoints.fetch(fetch);
-        }
-        if (effects.roleChanged()) {
-            onRoleChange();
-        }
-    }
-
-    private void onRoleChange() {
+    /** Ends the requests that depended on the previous role or leader. */
+    void onRoleChange() {
         boolean leads = core.role() == Role.LEADER;
         if (wasLeader && !leads) {
             proposals.leadershipLost(applying.commitIndex());
@@ -676,105 +489,16 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             freeze.breakUp("the leadership changed");
         }
         wasLeader = leads;
-        followerCommitBound = leads ? followerCommitBound : 0;
+        if (!leads) {
+            followerCommits.leadershipLost();
+        }
         reads.failBeyond(applying.commitIndex(), nodeOf(core.leader()));
         publisher.publishLeader();
     }
 
-    private void install(Incoming incoming, EventLoop.LoopBatch batch) {
-        Snapshot snapshot = incoming.snapshot();
-        try (incoming) {
-            if (!core.acceptsSnapshot(snapshot.index())) {
-                // The fetched snapshot can no longer be installed. For example, the state machine may have advanced
-                // past the snapshot during the fetch. Installing the snapshot would then roll the state machine back,
-                // which is not allowed.
-                core.snapshotFailed();
-                return;
-            }
-            try {
-                incoming.install();
-            } catch (RuntimeException e) {
-                LOG.warn(
-                        "{}: the fetched snapshot at index {} cannot be installed and will be fetched again",
-                        GroupName.of(groupId),
-                        snapshot.index(),
-                        e);
-                checkpoints.retryLater();
-                return;
-            }
-            writes.addInstalled(snapshot, batch);
-            core.snapshotInstalled(snapshot.index(), snapshot.term(), incoming.configuration());
-            applying.installed(snapshot.index(), snapshot.term());
-            checkpoints.installed(snapshot);
-        }
-    }
-
-    /**
-     * Reports to the core that the log write described by {@code mark} is durable, and sends the messages that were
-     * held back until then.
-     */
+    /** Handles the completion of a log write. */
     void durable(LogWrites.DurabilityMark mark) {
-        if (failed || closed) {
-            return;
-        }
-        if (!writes.complete(mark)) {
-            fail("log writes completed out of order", new IllegalStateException(GroupName.of(groupId)));
-            return;
-        }
-        guarded(() -> mark.tell(core));
-        if (failed) {
-            return;
-        }
-        try {
-            List<Outbound> held = mark.held();
-            for (int i = 0; i < held.size(); i++) {
-                Outbound outbound = held.get(i);
-                transport.send(outbound.to(), groupId, outbound.message());
-            }
-        } catch (RuntimeException | Error e) {
-            // The exception is not propagated, because other groups had writes in the same batch, and must still be
-            // told that their writes are durable.
-            fail("the replica failed", e);
-        }
-    }
-
-    /**
-     * Transfers the leadership because this node's log cannot be written at the moment. The target is a reachable voter
-     * that has acknowledged the whole log. This method has no effect if no such voter exists.
-     */
-    private void handOverToCurrentVoter() {
-        if (core.transferTarget() != null) {
-            return;
-        }
-        for (PeerProgress peer : core.progress()) {
-            if (peer.voter() && peer.reachable() && peer.matchIndex() == core.lastIndex()) {
-                core.transferLeadership(peer.peer());
-                return;
-            }
-        }
-    }
-
-    private void readForPeer(LogRead read) {
-        entries.read(
-                read.fromIndex(),
-                Long.MAX_VALUE,
-                read.maxEntries(),
-                read.maxBytes(),
-                found -> core.logRead(read.peer(), read.fromIndex(), found));
-    }
-
-    /** Passes the known reachability of the members to the core after the configuration has changed. */
-    private void hintReachable() {
-        Configuration configuration = core.configuration();
-        if (!configuration.equals(knownConfiguration)) {
-            knownConfiguration = configuration;
-            for (String member : configuration.members()) {
-                Boolean reachable = reachableNodes.get(MemberId.node(member));
-                if (reachable != null) {
-                    core.peerReachable(member, reachable);
-                }
-            }
-        }
+        effects.durable(mark);
     }
 
     static @Nullable String nodeOf(@Nullable String member) {
@@ -814,7 +538,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             leases.stop();
         }
         timer.stop();
-        runProgressWaiters();
+        members.runProgressWaiters();
         freeze.breakUp("the replica has stopped");
         answers.deliver(shipping::stop);
         proposals.failAll();

@@ -4,31 +4,19 @@ import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.WithheldCommits;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.raft.core.model.EntryKind;
-import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's part in shipping the log to the meeting place (ADR 0087). The gate withholds commits during a cut and
- * until waiting entries are shipped, and keeps unshipped entries in the log. Used only on the group's event loop,
- * unless a method is documented as thread-safe.
+ * until waiting entries are shipped. {@link ShippableLog} supplies the entries, and {@link UnshippedEntries} keeps them
+ * in the log. Used only on the group's event loop, unless a method is documented as thread-safe.
  */
 public final class ShippingGate {
-    /** The approximate limit for the entries of one offer or one read. */
-    private static final int CHUNK_BYTES = 512 << 10;
-
-    private static final int CHUNK_ENTRIES = 8_192;
-
-    /** How long after the shipper's last notice an urgent compaction waits for unshipped entries. */
-    private static final long GRACE_NANOS = 5_000_000_000L;
-
     /** The node's shipping rules for all its replicas. The methods are called on event loops. */
     public interface Policy {
         /** The policy of a node whose log is not shipped. */
@@ -74,20 +62,14 @@ public final class ShippingGate {
     private final ReplicaGroup group;
     private final RaftCore core;
     private final WithheldCommits commits;
-    private final EntryReader log;
-    private final BooleanSupplier logIsIdle;
+    private final ShippableLog log;
+    private final UnshippedEntries unshipped;
     private Policy policy = Policy.NONE;
     private LongSupplier ownershipEpoch = () -> 0;
     private long seenEpoch;
-    private long shippedIndex;
 
     /** The first entry only begins a term. It never waits, because a base needs a snapshot with at least one entry. */
     private long restorableIndex = 1;
-
-    private long offeredIndex;
-
-    /** The last entry that was offered before it was synced. */
-    private long earlyIndex;
 
     private boolean holding;
     private long holdEndNanos;
@@ -95,19 +77,13 @@ public final class ShippingGate {
     private @Nullable Runnable whenApplied;
     private volatile boolean waiting;
     private volatile boolean stopped;
-    /** When the shipper last reported its position. */
-    private long noticeNanos;
-    /** The index up to which an urgent compaction wanted to discard unshipped entries, or 0. */
-    private volatile long awaitedIndex;
 
-    private volatile long graceEndNanos;
-
-    ShippingGate(ReplicaGroup group, RaftCore core, EntryReader log, BooleanSupplier logIsIdle) {
-        this.logIsIdle = logIsIdle;
+    ShippingGate(ReplicaGroup group, RaftCore core, EntryReader entries, BooleanSupplier logIsIdle) {
         this.group = group;
         this.core = core;
         this.commits = core.withheldCommits();
-        this.log = log;
+        this.log = new ShippableLog(group.groupId(), core, entries, logIsIdle);
+        this.unshipped = new UnshippedEntries(group.loop());
     }
 
     /**
@@ -168,51 +144,7 @@ public final class ShippingGate {
      */
     void advance() {
         commits.retry();
-        boolean waits = waits();
-        if (waits && mayOfferEarly()) {
-            earlyIndex = core.lastIndex();
-        }
-        long stored = finalIndex();
-        if (stored <= offeredIndex) {
-            return;
-        }
-        long from = offeredIndex + 1;
-        offeredIndex = stored;
-        // A new replica lacks the entries before its snapshot, so they are shipped before an old replica is removed.
-        if (core.role() == Role.LEADER && (waits || core.configurationIndex() >= from) && policy.ships()) {
-            policy.offer(new Offer(group.groupId(), idOf(stored), commands(from, stored)));
-        }
-    }
-
-    /**
-     * The only member of a group ships its entries while it syncs them, and commits them after both. If a crash loses
-     * such an entry locally, a restart needs a new base. With an idle log, that takes a crash within microseconds or a
-     * power failure.
-     */
-    private boolean mayOfferEarly() {
-        Configuration members = core.configuration();
-        return core.lastIndex() > offeredIndex
-                && core.role() == Role.LEADER
-                && core.termAt(core.commitIndex()) == core.term()
-                && core.configurationIndex() <= core.commitIndex()
-                && members.voters().equals(List.of(core.self()))
-                && members.learners().isEmpty()
-                && logIsIdle.getAsBoolean();
-    }
-
-    /** Returns the index of the last entry that no leader will replace. */
-    private long finalIndex() {
-        return Math.max(earlyIndex, commits.storedIndex());
-    }
-
-    private List<byte[]> commands(long from, long to) {
-        List<byte[]> commands = new ArrayList<>();
-        for (LogEntry entry : commits.cachedEntries(from, to, CHUNK_BYTES)) {
-            if (entry.kind() == EntryKind.COMMAND && entry.payload().length <= CHUNK_BYTES) {
-                commands.add(entry.payload());
-            }
-        }
-        return commands.size() == to - from + 1 ? commands : List.of();
+        log.offerNewEntries(policy, waits());
     }
 
     /** Called after committed entries were applied. */
@@ -270,35 +202,21 @@ public final class ShippingGate {
      * @param restorable whether the meeting place also has a base for these entries
      */
     public void shipped(EntryId last, boolean restorable) {
-        shippedIndex = last.index();
-        noticeNanos = group.loop().nowNanos();
-        if (awaitedIndex != 0 && shippedIndex >= awaitedIndex) {
-            awaitedIndex = 0;
-        }
-        if (restorable && last.index() > restorableIndex && contains(last)) {
+        unshipped.shipped(last);
+        if (restorable && last.index() > restorableIndex && log.contains(last)) {
             restorableIndex = last.index();
             retry();
         }
     }
 
-    /**
-     * Returns whether the log may be compacted up to an index. Discarding an unshipped entry costs a new base, so even
-     * a log that is too large first waits for a shipper that is at work.
-     */
+    /** Returns whether the log may be compacted up to an index. */
     boolean allowsCompaction(long index, boolean pressing) {
-        if (index <= shippedIndex || !policy.ships()) {
-            return true;
-        }
-        if (pressing && awaitedIndex == 0) {
-            graceEndNanos = (shippedIndex == 0 ? group.loop().nowNanos() : noticeNanos) + GRACE_NANOS;
-            awaitedIndex = index;
-        }
-        return pressing && !delaysCompaction(group.loop().nowNanos());
+        return !policy.ships() || unshipped.allowsCompaction(index, pressing);
     }
 
     /** Returns whether an urgent compaction is waiting for the shipper. Thread-safe. */
     public boolean delaysCompaction(long nowNanos) {
-        return awaitedIndex != 0 && nowNanos - graceEndNanos < 0;
+        return unshipped.delaysCompaction(nowNanos);
     }
 
     public long term() {
@@ -308,41 +226,19 @@ public final class ShippingGate {
     /** Returns null unless this replica leads, and knows all entries that earlier leaders have committed. */
     public @Nullable Lead lead() {
         boolean waits = waits();
-        long stored = finalIndex();
+        long stored = log.finalIndex();
         return group.serves() && core.role() == Role.LEADER && core.termAt(stored) == core.term() && !core.stateLost()
                 ? new Lead(
-                        idOf(commits.exposedIndex()),
-                        idOf(stored),
+                        log.idOf(commits.exposedIndex()),
+                        log.idOf(stored),
                         commits.configurationAt(stored),
                         commits.voters(),
                         waits)
                 : null;
     }
 
-    /** Returns the ID of an entry that is in the log or directly precedes it. */
-    public EntryId idOf(long index) {
-        return new EntryId(
-                index, core.termAt(index), commits.configurationAt(index).version());
-    }
-
-    /** Returns whether the entry is in the log or directly precedes it. */
-    public boolean contains(EntryId entry) {
-        return entry.index() >= core.firstIndex() - 1 && idOf(entry.index()).matches(entry);
-    }
-
-    /** Returns whether this replica's state and log include everything up to a shipped entry. */
-    public boolean hasReached(EntryId entry) {
-        return !core.stateLost() && (entry.index() < core.firstIndex() - 1 || contains(entry));
-    }
-
-    /** Reads the first stored entries of a range. The result is empty if none can be read at present. */
-    public void read(long from, long to, Consumer<List<LogEntry>> consumer) {
-        long last = Math.min(to, finalIndex());
-        List<LogEntry> cached = commits.cachedEntries(from, last, CHUNK_BYTES);
-        if (cached.isEmpty() && from <= last) {
-            log.read(from, Math.min(last, core.readableIndex()), CHUNK_ENTRIES, CHUNK_BYTES, consumer);
-        } else {
-            consumer.accept(cached);
-        }
+    /** Returns the entries that may be shipped. Thread-safe. */
+    public ShippableLog log() {
+        return log;
     }
 }

@@ -330,8 +330,8 @@ class ReplicaGroupTest {
             replica.elect();
             replica.manual.run(() -> {
                 // Node n3 has lost its data directory, and therefore returns without its replica.
-                replica.group.peerReachable("n3", false);
-                replica.group.peerReachable("n3", true);
+                replica.group.members().peerReachable("n3", false);
+                replica.group.members().peerReachable("n3", true);
                 assertThat(replica.group.leadership().transferTo("n3", Long.MAX_VALUE))
                         .isFalse();
                 assertThat(replica.group.leadership().transferTo("n9", Long.MAX_VALUE))
@@ -346,7 +346,7 @@ class ReplicaGroupTest {
     void leadershipIsHandedToTheReachableReplicaThatIsFurthest() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
-            replica.manual.run(() -> replica.group.peerReachable("n3", false));
+            replica.manual.run(() -> replica.group.members().peerReachable("n3", false));
             replica.manual.run(() -> replica.group.leadership().handOver(any -> true));
             assertThat(replica.hasSent("n2", RaftMessage.TimeoutNow.class)).isFalse();
             replica.acknowledge("n2");
@@ -596,7 +596,7 @@ class ReplicaGroupTest {
             replica.manual.advance(Duration.ofSeconds(3));
             assertThat(replica.outcomes.recorded()).hasSize(6);
             assertThat(replica.failures).isEmpty();
-            assertThat(replica.group.progress()).isEmpty();
+            assertThat(replica.group.members().progress()).isEmpty();
         }
     }
 
@@ -730,8 +730,8 @@ class ReplicaGroupTest {
                 new ReplicaFixture(directory, config -> config, options -> options, "n2", "n1", "n2", "n3")) {
             replica.elect();
             replica.manual.run(() -> {
-                replica.group.peerReachable("n2", false);
-                replica.group.peerReachable("n2", true);
+                replica.group.members().peerReachable("n2", false);
+                replica.group.members().peerReachable("n2", true);
             });
             for (int i = 0; i < 14; i++) {
                 replica.manual.advance(Duration.ofMillis(200));
@@ -753,7 +753,7 @@ class ReplicaGroupTest {
     void aLeadershipThatThePreferredLeaderHasGivenUpIsNotHandedBack() {
         try (ReplicaFixture replica =
                 new ReplicaFixture(directory, config -> config, options -> options, "n2", "n1", "n2", "n3")) {
-            replica.manual.run(() -> replica.group.peerReachable("n2", true));
+            replica.manual.run(() -> replica.group.members().peerReachable("n2", true));
             replica.receive("n2", append(1, 0, 0, 0));
             replica.manual.advance(Duration.ofMillis(50));
             replica.elect();
@@ -772,9 +772,9 @@ class ReplicaGroupTest {
                 new ReplicaFixture(directory, config -> config, options -> options, "n2", "n1", "n2", "n3")) {
             replica.elect();
             for (int i = 0; i < 20; i++) {
-                replica.manual.run(() -> replica.group.peerReachable("n2", false));
+                replica.manual.run(() -> replica.group.members().peerReachable("n2", false));
                 replica.manual.advance(Duration.ofMillis(100));
-                replica.manual.run(() -> replica.group.peerReachable("n2", true));
+                replica.manual.run(() -> replica.group.members().peerReachable("n2", true));
                 replica.manual.advance(Duration.ofMillis(400));
                 replica.acknowledge("n2");
                 replica.acknowledge("n3");
@@ -794,7 +794,7 @@ class ReplicaGroupTest {
                 new ReplicaFixture(directory, config -> config, options -> options, "n2", "n1", "n2", "n3")) {
             replica.elect();
             replica.manual.run(() -> {
-                replica.group.peerReachable("n2", true);
+                replica.group.members().peerReachable("n2", true);
                 replica.group.leadership().leaves("n2");
             });
             for (int i = 0; i < 20; i++) {
@@ -833,7 +833,7 @@ class ReplicaGroupTest {
             assertThat(replica.group.status()).isEqualTo(status(Role.FOLLOWER, 0, null, 0));
             replica.elect();
             assertThat(replica.group.status()).isEqualTo(status(Role.LEADER, 1, "n1", 1));
-            assertThat(replica.group.progress()).hasSize(2);
+            assertThat(replica.group.members().progress()).hasSize(2);
             replica.receive("n2", append(9, 1, 1, 1));
             assertThat(replica.group.status().leader()).isEqualTo("n2");
             assertThat(replica.leaders).endsWith("n2 in 9");

@@ -507,18 +507,20 @@ class ReplicaStateTest {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             Configuration four = THREE.withLearner("n4@key");
-            replica.manual.run(() -> replica.group.changeMembers(new MemberChange.AddLearner("n4@key"), change("add")));
             replica.manual.run(
-                    () -> replica.group.changeMembers(new MemberChange.AddLearner("n5@key"), change("second")));
+                    () -> replica.group.members().change(new MemberChange.AddLearner("n4@key"), change("add")));
+            replica.manual.run(
+                    () -> replica.group.members().change(new MemberChange.AddLearner("n5@key"), change("second")));
             assertThat(recorded).containsExactly("second refused");
-            assertThat(replica.group.configuration()).isEqualTo(four);
+            assertThat(replica.group.members().configuration()).isEqualTo(four);
             assertThat(replica.group.status().committedConfiguration()).isEqualTo(THREE);
             replica.manual.runUntil(() -> replica.hasSent("n2", AppendRequest.class));
             replica.acknowledge("n2");
             replica.manual.runUntil(() -> recorded.contains("add committed"));
             assertThat(replica.group.status().committedConfiguration()).isEqualTo(four);
             assertThat(replica.configurations).containsExactly(THREE, four);
-            assertThat(replica.group.progress()).anyMatch(peer -> peer.peer().equals("n4@key"));
+            assertThat(replica.group.members().progress())
+                    .anyMatch(peer -> peer.peer().equals("n4@key"));
             assertThat(replica.sent).anyMatch(sent -> sent.to().equals("n4@key"));
         }
     }
@@ -526,14 +528,14 @@ class ReplicaStateTest {
     @Test
     void aChangeThatIsNotCommittedWhenTheLeadershipIsLostIsUnknown() {
         try (ReplicaFixture replica = three()) {
-            replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n3"), change("early")));
+            replica.manual.run(() -> replica.group.members().change(new MemberChange.Remove("n3"), change("early")));
             assertThat(recorded).containsExactly("early refused");
             replica.elect();
-            replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n3"), change("late")));
+            replica.manual.run(() -> replica.group.members().change(new MemberChange.Remove("n3"), change("late")));
             replica.receive("n2", append(9, 1, 1, 1));
             assertThat(recorded).last().isEqualTo("late unknown");
             replica.manual.run(replica.group::close);
-            replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n3"), change("closed")));
+            replica.manual.run(() -> replica.group.members().change(new MemberChange.Remove("n3"), change("closed")));
             assertThat(recorded).last().isEqualTo("closed refused");
         }
     }
@@ -542,7 +544,7 @@ class ReplicaStateTest {
     void aLeaderThatRemovesItselfReportsTheCommit() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
-            replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n1"), change("remove")));
+            replica.manual.run(() -> replica.group.members().change(new MemberChange.Remove("n1"), change("remove")));
             replica.acknowledge("n2");
             replica.acknowledge("n3");
             replica.manual.runUntil(() -> !recorded.isEmpty());

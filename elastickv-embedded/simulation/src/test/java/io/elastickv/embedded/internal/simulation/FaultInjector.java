@@ -125,7 +125,8 @@ final class FaultInjector {
                 node.withReplicas(replica -> replica.group.leadership().handOver(any -> true));
             case CAMPAIGN ->
                 node.withReplicas(replica -> replica.group.leadership().campaign());
-            case FALSE_SUSPICION -> node.withReplicas(replica -> replica.group.peerReachable(other.name, false));
+            case FALSE_SUSPICION ->
+                node.withReplicas(replica -> replica.group.members().peerReachable(other.name, false));
             case WRITE_ERROR -> node.disk.failIn(random.nextInt(12));
             case READ_ERROR -> node.disk.failReadIn(random.nextInt(6));
             case FULL_DISK -> node.disk.setFull(true);
@@ -268,7 +269,7 @@ final class FaultInjector {
             time.after(after + MILLI, () -> {
                 for (Node each : simulation.nodes) {
                     if (each != node) {
-                        each.withReplicas(replica -> replica.group.peerReachable(node.name, reachable));
+                        each.withReplicas(replica -> replica.group.members().peerReachable(node.name, reachable));
                     }
                 }
             });
@@ -289,7 +290,7 @@ final class FaultInjector {
         }
         for (Node node : simulation.nodes) {
             for (Node other : simulation.nodes) {
-                node.withReplicas(replica -> replica.group.peerReachable(other.name, true));
+                node.withReplicas(replica -> replica.group.members().peerReachable(other.name, true));
             }
         }
     }

@@ -114,13 +114,13 @@ final class Operator {
         ReplicaStatus status = leader.group.status();
         Configuration committed = status.committedConfiguration();
         deleteRemoved(group, committed, status.commitIndex());
-        if (!leader.group.configuration().equals(committed)) {
+        if (!leader.group.members().configuration().equals(committed)) {
             return; // A membership change is in progress.
         }
         MemberChange change = next(group, leader, committed);
         if (change != null) {
             changes++;
-            leader.process.onLoop(() -> leader.group.changeMembers(change, new MembershipCallback() {
+            leader.process.onLoop(() -> leader.group.members().change(change, new MembershipCallback() {
                 @Override
                 public void committed() {
                     simulation.note(1);
@@ -204,7 +204,7 @@ final class Operator {
     }
 
     private static boolean isCaughtUp(Replica leader, String member) {
-        for (PeerProgress progress : leader.group.progress()) {
+        for (PeerProgress progress : leader.group.members().progress()) {
             if (progress.peer().equals(member)) {
                 return progress.caughtUp();
             }
@@ -251,7 +251,7 @@ final class Operator {
         }
         ReplicaStatus status = leader.group.status();
         Configuration committed = status.committedConfiguration();
-        if (!leader.group.configuration().equals(committed)
+        if (!leader.group.members().configuration().equals(committed)
                 || !committed.learners().isEmpty()
                 || committed.voters().size() != wanted.get(group).size()) {
             return false;
@@ -265,7 +265,7 @@ final class Operator {
                 return false;
             }
         }
-        for (PeerProgress progress : leader.group.progress()) {
+        for (PeerProgress progress : leader.group.members().progress()) {
             if (progress.matchIndex() < status.commitIndex()) {
                 return false;
             }

@@ -239,6 +239,7 @@ final class ClusterActionsIT {
                             .hosts()
                             .get(SHARD)
                             .group()
+                            .members()
                             .configuration()
                             .members())
                     .isEqualTo(members.members());

@@ -220,7 +220,7 @@ final class Survivor {
                 group.leadership().candidacy(),
                 status.leader() != null,
                 !status.stateLost() && status.lastIndex() > 0,
-                shipped != null && group.shipping().hasReached(shipped),
+                shipped != null && group.shipping().log().hasReached(shipped),
                 recorded != null
                         && recorded.epoch() > own.epoch()
                         && !own.slots().ranges().equals(List.of(recorded.slots())),

@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Split;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Survey;
 import io.elastickv.embedded.internal.node.shipping.stored.LogItems;
 import io.elastickv.embedded.internal.raft.EntryId;
+import io.elastickv.embedded.internal.raft.ShippableLog;
 import io.elastickv.embedded.internal.raft.ShippingGate;
 import io.elastickv.embedded.internal.raft.ShippingGate.Offer;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -235,7 +236,7 @@ public final class LogSource implements ShippingGate.Policy {
                 host.groupId(),
                 host.member(),
                 gate.term(),
-                shipped != null && gate.hasReached(shipped),
+                shipped != null && gate.log().hasReached(shipped),
                 host.checkpoints().liveBytes(),
                 ownership.slots().ranges(),
                 given == null
@@ -251,18 +252,18 @@ public final class LogSource implements ShippingGate.Policy {
             answer.accept(Chunk.empty(request, false));
             return;
         }
-        ShippingGate gate = host.group().shipping();
+        ShippableLog log = host.group().shipping().log();
         host.loop().executeUnlessEnded(() -> {
-            if (!host.group().serves() || !gate.contains(request.after())) {
+            if (!host.group().serves() || !log.contains(request.after())) {
                 answer.accept(Chunk.empty(request, host.group().serves()));
                 return;
             }
-            gate.read(request.after().index() + 1, request.toIndex(), entries -> {
+            log.read(request.after().index() + 1, request.toIndex(), entries -> {
                 try {
                     answer.accept(
-                            entries.isEmpty() || !gate.contains(request.after())
+                            entries.isEmpty() || !log.contains(request.after())
                                     ? Chunk.empty(request, false)
-                                    : chunkOf(request.group(), entries, gate));
+                                    : chunkOf(request.group(), entries, log));
                 } catch (OutOfMemoryError e) {
                     answer.accept(Chunk.empty(request, false)); // The replica must not fail, and the read is repeated.
                 }
@@ -270,7 +271,7 @@ public final class LogSource implements ShippingGate.Policy {
         });
     }
 
-    private static Chunk chunkOf(int group, List<LogEntry> entries, ShippingGate gate) {
+    private static Chunk chunkOf(int group, List<LogEntry> entries, ShippableLog log) {
         List<byte[]> commands = new ArrayList<>(entries.size());
         List<Split> splits = new ArrayList<>();
         for (LogEntry entry : entries) {
@@ -284,7 +285,7 @@ public final class LogSource implements ShippingGate.Policy {
         long first = entries.get(0).index();
         return new Chunk(
                 false,
-                gate.idOf(first + entries.size() - 1),
+                log.idOf(first + entries.size() - 1),
                 ByteWriter.encode(LogItems.run(group, first, commands)),
                 splits);
     }

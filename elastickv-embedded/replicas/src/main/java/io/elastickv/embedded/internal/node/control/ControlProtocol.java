@@ -203,7 +203,7 @@ public final class ControlProtocol extends ControlClient {
         // The event loop's cached time can be older than the request, which would shorten the followers' silence.
         Runnable answer =
                 () -> responder.reply(progress(shard.group(), environment().nanoTime()));
-        shard.loop().execute(() -> shard.group().whenProgressIsCurrent(answer));
+        shard.loop().execute(() -> shard.group().members().whenProgressIsCurrent(answer));
     }
 
     private byte[] progress(ReplicaGroup group, long nowNanos) {
@@ -213,7 +213,7 @@ public final class ControlProtocol extends ControlClient {
         }
         List<ReplicaInfo> replicas = new ArrayList<>();
         replicas.add(new ReplicaInfo(self, true, true, status.lastIndex(), status.commitIndex(), Duration.ZERO));
-        for (PeerProgress peer : group.progress()) {
+        for (PeerProgress peer : group.members().progress()) {
             replicas.add(new ReplicaInfo(
                     MemberId.node(peer.peer()),
                     false,

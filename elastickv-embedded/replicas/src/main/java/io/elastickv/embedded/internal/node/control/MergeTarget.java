@@ -183,7 +183,7 @@ final class MergeTarget {
                     ? slots
                     : ReplicaFootprints.ofSlots(host, owned.first(), owned.last())
                             .plus(slots);
-            List<String> nodes = ShardMembers.nodes(host.group().configuration());
+            List<String> nodes = ShardMembers.nodes(host.group().members().configuration());
             AtomicInteger waiting = new AtomicInteger(nodes.size());
             AtomicReference<Answer> result = new AtomicReference<>(Answer.DONE);
             for (String node : nodes) {

@@ -74,7 +74,7 @@ final class OwnershipChanges {
     }
 
     private void split(ShardHost host, OwnershipProtocol.Split request, Consumer<Answer> answer) {
-        Configuration inEffect = host.group().configuration();
+        Configuration inEffect = host.group().members().configuration();
         Configuration committed = host.group().status().committedConfiguration();
         Ownership now = host.stateMachine().ownership();
         if (now.epoch() != request.expectedEpoch()) {

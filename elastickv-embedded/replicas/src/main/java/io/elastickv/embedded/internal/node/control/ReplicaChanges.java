@@ -200,7 +200,7 @@ public final class ReplicaChanges {
             return;
         }
         onLoop(host, () -> {
-            boolean isMember = host.group().configuration().members().stream()
+            boolean isMember = host.group().members().configuration().members().stream()
                     .anyMatch(member -> MemberId.node(member).equals(node));
             if (host.isLeader()
                     && !isMember
@@ -220,7 +220,7 @@ public final class ReplicaChanges {
     /** Proposes a configuration with the same members, so that the leader decides again whether the group waits. */
     public void renew(ShardHost host, Configuration committed) {
         onLoop(host, () -> {
-            if (host.isLeader() && host.group().configuration().equals(committed)) {
+            if (host.isLeader() && host.group().members().configuration().equals(committed)) {
                 change(host, new MemberChange.Exclude(MemberId.of(self, "0")), () -> {});
             }
         });
@@ -269,13 +269,13 @@ public final class ReplicaChanges {
         Map<String, PeerProgress> progress = new HashMap<>();
         Set<String> heard = new HashSet<>(Set.of(host.member()));
         long nowNanos = host.loop().nowNanos();
-        for (PeerProgress peer : group.progress()) {
+        for (PeerProgress peer : group.members().progress()) {
             progress.put(peer.peer(), peer);
             if (peer.reachable() && nowNanos - peer.lastContactNanos() < silenceNanos) {
                 heard.add(peer.peer());
             }
         }
-        Configuration inEffect = group.configuration();
+        Configuration inEffect = group.members().configuration();
         boolean committed =
                 inEffect.version() == group.status().committedConfiguration().version();
         return new ChangePlanner.LeaderView(
@@ -292,7 +292,7 @@ public final class ReplicaChanges {
 
     private void change(ShardHost host, MemberChange change, Runnable then) {
         int shard = host.groupId();
-        host.group().changeMembers(change, new MembershipCallback() {
+        host.group().members().change(change, new MembershipCallback() {
             @Override
             public void committed() {
                 lastProblems.remove(shard);
@@ -325,7 +325,7 @@ public final class ReplicaChanges {
         if (nodeId == null || refusals.recent(shard, make.node(), nowNanos) != null || !making.add(shard)) {
             return;
         }
-        boolean restores = host.group().configuration().voters().stream()
+        boolean restores = host.group().members().configuration().voters().stream()
                 .anyMatch(member -> MemberId.node(member).equals(make.node()));
         admission.request(host, make.node(), restores, outcome -> {
             if (outcome.isDone()) {
@@ -386,7 +386,7 @@ public final class ReplicaChanges {
     }
 
     private void join(ShardHost host, String node, String nodeId, ReplicaKey key) {
-        Configuration inEffect = host.group().configuration();
+        Configuration inEffect = host.group().members().configuration();
         String member = MemberId.of(node, key.text());
         if (!host.isLeader() || inEffect.contains(member)) {
             return;
@@ -404,7 +404,7 @@ public final class ReplicaChanges {
     private static boolean onLoop(ShardHost host, Runnable task) {
         return Tasks.tryExecute(
                 host.loop(),
-                () -> host.group().whenProgressIsCurrent(task),
+                () -> host.group().members().whenProgressIsCurrent(task),
                 "a membership step was dropped because the event loop has stopped");
     }
 }

@@ -137,7 +137,7 @@ public final class Survivors {
      * leader, because this replica ignores the removed voter, and refuses to vote for a replica that lacks the removal.
      */
     private static Configuration electorate(ShardHost host, Configuration committed) {
-        Configuration logged = host.group().lastConfiguration();
+        Configuration logged = host.group().members().lastConfiguration();
         return logged != null
                         && host.group().status().leader() == null
                         && logged.version() > committed.version()
@@ -202,7 +202,7 @@ public final class Survivors {
         if (leader != null) {
             return Answer.later("node " + self + " has just learned that the group has a leader, " + leader);
         }
-        Configuration logged = host.group().lastConfiguration();
+        Configuration logged = host.group().members().lastConfiguration();
         if (logged != null && logged.members().equals(List.of(host.member()))) {
             return Answer.later("node " + self + " is about to become the group's leader");
         }

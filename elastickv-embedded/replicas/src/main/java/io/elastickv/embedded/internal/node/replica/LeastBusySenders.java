@@ -48,7 +48,7 @@ final class LeastBusySenders implements SnapshotSenders {
             return;
         }
         Runnable choice = () -> chosen.accept(
-                host.isLeader() ? among(host.group().progress(), receiver, leastIndex) : Optional.empty());
+                host.isLeader() ? among(host.group().members().progress(), receiver, leastIndex) : Optional.empty());
         Tasks.tryExecute(host.loop(), choice, "a snapshot request is not answered because the node is closing");
     }
 

@@ -91,7 +91,7 @@ public final class LocalGroups {
     /** Notifies all groups that {@code peer} has become reachable or unreachable. */
     public void peerReachable(String peer, boolean reachable) {
         for (ShardHost host : hosts.values()) {
-            host.loop().executeUnlessEnded(() -> host.group().peerReachable(peer, reachable));
+            host.loop().executeUnlessEnded(() -> host.group().members().peerReachable(peer, reachable));
         }
     }
 

@@ -134,7 +134,7 @@ public final class NodeCheckpoints {
 
     /** Returns whether the group has a single voter, in which case it does not wait for any other node. */
     private static boolean isAlone(ReplicaGroup group) {
-        Configuration logged = group.lastConfiguration();
+        Configuration logged = group.members().lastConfiguration();
         return (logged != null ? logged : group.status().committedConfiguration())
                         .voters()
                         .size()

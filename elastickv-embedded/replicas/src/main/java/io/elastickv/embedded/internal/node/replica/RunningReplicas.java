@@ -103,7 +103,7 @@ public final class RunningReplicas {
         host.loop().execute(() -> {
             host.group().start();
             first.accept(host.group());
-            reachable.get().forEach(node -> host.group().peerReachable(node, true));
+            reachable.get().forEach(node -> host.group().members().peerReachable(node, true));
         });
         refresh(shard);
         registrations.put(shard, monitoring.open(host));

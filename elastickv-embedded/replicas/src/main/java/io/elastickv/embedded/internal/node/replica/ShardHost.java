@@ -79,7 +79,8 @@ public final class ShardHost implements LocalShard {
         Map<String, Long> lags = new HashMap<>();
         // While a node's lost replica is being replaced, the group has two members on that node. Report the larger of
         // the two lags.
-        group.progress()
+        group.members()
+                .progress()
                 .forEach(peer -> lags.merge(
                         MemberId.node(peer.peer()), Math.max(0, commitIndex - peer.matchIndex()), Math::max));
         return lags;

@@ -242,7 +242,8 @@ final class FleetLife {
         life.instances.forEach(instance -> instance.databaseFault = SimulatedDatabase.Fault.DOWN);
         // A leader needs up to 4 s to notice the outage, and may meanwhile add a second voter in one zone.
         AtomicBoolean exposed = new AtomicBoolean();
-        life.threads.time.after(4 * SECOND, () -> exposed.set(!isSpread(ReplicaGroup::configuration)));
+        life.threads.time.after(
+                4 * SECOND, () -> exposed.set(!isSpread(group -> group.members().configuration())));
         life.pass(life.between(0, 12 * SECOND));
         life.check(life.serving(life.all()) == life.instances.size() || exposed.get(), () -> NEEDS_MEETING_PLACE);
     }

@@ -52,7 +52,7 @@ interface FleetScripts {
             // The third instance is the last one to learn that only a pair is left.
             life.awaitClosely(() -> ((EmbeddedNode) all.get(1).node)
                     .hosts().values().stream()
-                            .map(host -> host.group().lastConfiguration())
+                            .map(host -> host.group().members().lastConfiguration())
                             .anyMatch(last ->
                                     last != null && last.voters().stream().noneMatch(voter -> voter.startsWith("m1"))));
 

@@ -82,7 +82,7 @@ interface ShippedLogScripts {
             life.isolate(List.of(all.get(0)));
             life.awaitClosely(() -> ((EmbeddedNode) all.get(1).node)
                     .hosts().values().stream()
-                            .map(host -> host.group().lastConfiguration())
+                            .map(host -> host.group().members().lastConfiguration())
                             .anyMatch(
                                     logged -> logged != null && logged.voters().size() == 2));
             all.get(2).end();
