@@ -6,10 +6,8 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.field.Blocker;
-import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.command.query.RangeQuery;
-import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.util.function.LongUnaryOperator;
@@ -158,7 +156,9 @@ final class AnswerHandler {
         }
         if (misses) {
             client.onWrongShard(read);
-        } else if (result == null && read.query instanceof KeyLockQuery && read.attemptsHere >= KEY_LOCK_ATTEMPTS) {
+        } else if (result == null
+                && read.query.execution() == Execution.LOCK_TABLE
+                && read.attemptsHere >= KEY_LOCK_ATTEMPTS) {
             client.finish(read);
             succeed(read, read.completion, new QueryResult.Locked(true, true));
         } else if (result == null) {
@@ -208,11 +208,7 @@ final class AnswerHandler {
                     @Override
                     public void success(CommandResult result) {
                         if (isCurrent(read, asked)) {
-                            if (read.query instanceof RangeQuery.InSlot range) {
-                                read.query = range.asOf(millis);
-                            } else if (read.query instanceof TransactionQuery.Read snapshot) {
-                                read.query = snapshot.asOf(millis);
-                            }
+                            read.query = read.query.asOf(millis);
                             client.attempt(read);
                         }
                     }

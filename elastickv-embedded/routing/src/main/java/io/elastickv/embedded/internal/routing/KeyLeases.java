@@ -104,12 +104,8 @@ final class KeyLeases {
     }
 
     private static List<byte[]> keysOf(Query query) {
-        if (query instanceof Query.Get get) {
-            return List.of(get.key());
-        } else if (query instanceof Query.Describe describe) {
-            return List.of(describe.key());
-        }
-        return query instanceof Query.GetMany many && many.keys().size() <= KeyLease.MAX_KEYS ? many.keys() : List.of();
+        List<byte[]> keys = query.keysRead();
+        return keys.size() <= KeyLease.MAX_KEYS ? keys : List.of();
     }
 
     /** Counts a query that needs a message, and asks for a lease on the keys that are read often. */

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.command.query.SlotQuery;
 import io.elastickv.embedded.internal.raft.LeaseKeeper;
 import io.elastickv.embedded.internal.raft.ReadLease;
 import io.elastickv.embedded.internal.raft.Replica;
@@ -31,10 +31,7 @@ final class LeaseReader {
     @Nullable
     QueryResult queryUnderLease(Query query) {
         LeaseKeeper leases = group.leases();
-        if (leases == null
-                || !ChangedParts.isLeasable(query)
-                || query instanceof SlotQuery
-                || QueryRunner.takesLong(query)) {
+        if (leases == null || !ChangedParts.isLeasable(query) || query.execution() != Execution.QUICK) {
             return null;
         }
         long appliedIndex = stateMachine.appliedIndex();

@@ -5,9 +5,9 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.command.query.SlotQuery;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
 import io.elastickv.embedded.internal.shard.ChangedParts;
@@ -138,7 +138,10 @@ public final class LeasedReads {
     QueryResult query(ShardRoute owner, Query query) {
         ShardClient client = clientOf(owner);
         QueryResult result = answer(client, query);
-        if (result == null && client != null && ChangedParts.isLeasable(query) && !(query instanceof SlotQuery)) {
+        if (result == null
+                && client != null
+                && ChangedParts.isLeasable(query)
+                && query.execution() != Execution.ON_LOOP) {
             misses.increment();
             KeyLeases held = keyLeases;
             if (held != null && client.local() == null && router.isActive(ClusterFeature.KEY_LEASES)) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.raft.LeaseKeeper;
@@ -78,7 +79,7 @@ final class LinearizableReads {
                     query,
                     work,
                     reply,
-                    LongPoll.mayWait(query)
+                    query.execution() == Execution.LONG_POLL
                             ? new LongPoll(group.loop(), stateMachine, query, reply, () -> runner.answer(work, reply))
                             : this);
         }

@@ -45,12 +45,6 @@ final class LongPoll implements ShardEndpoint.QueryReply {
         this.answerAgain = answerAgain;
     }
 
-    static boolean mayWait(Query query) {
-        return query instanceof SlotQuery.Changes
-                || query instanceof KeyWaitQuery
-                || (query instanceof CoordinationQuery lock && lock.mayWait());
-    }
-
     @Override
     public void answered(QueryResult result) {
         Object lockSubject = query instanceof CoordinationQuery lock ? lock.awaitedSubject(result) : null;

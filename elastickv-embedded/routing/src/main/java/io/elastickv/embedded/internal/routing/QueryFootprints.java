@@ -31,31 +31,14 @@ final class QueryFootprints {
 
     /** Returns the keys and ranges in which the locks of a prepared transaction can block the query. */
     static Footprint ofRead(Query query) {
-        if (query instanceof Query.Get get) {
-            return Footprint.ofKeys(null, List.of(get.key()), false);
-        } else if (query instanceof Query.Describe describe) {
-            return Footprint.ofKeys(null, List.of(describe.key()), false);
-        } else if (query instanceof Query.GetMany many) {
-            return Footprint.ofKeys(null, many.keys(), false);
-        } else if (query instanceof TransactionQuery.Observe observe) {
-            return Footprint.ofKeys(null, observe.keys(), false);
-        } else if (query instanceof TransactionQuery.Read read) {
-            return ofTransactionRead(read);
-        } else if (query instanceof RangeQuery.InSlot range) {
-            return new Footprint(null, Map.of(), List.of(shared(range.slot(), range.keys())), false);
-        }
-        return Footprint.NONE;
-    }
-
-    private static Footprint ofTransactionRead(TransactionQuery.Read read) {
         Map<ByteKey, Access> keys = new LinkedHashMap<>();
         List<Footprint.Range> ranges = new ArrayList<>();
-        read.keys().forEach(key -> keys.put(new ByteKey(key), Access.SHARED));
-        RangeQuery.Page page = read.page();
-        if (page != null) {
-            ranges.add(shared(page.slot(), page.keys()));
+        query.keysRead().forEach(key -> keys.put(new ByteKey(key), Access.SHARED));
+        RangeQuery.InSlot inSlot = query.rangeRead();
+        if (inSlot != null) {
+            ranges.add(shared(inSlot.slot(), inSlot.keys()));
         }
-        for (TransactionQuery.Check check : read.checks()) {
+        for (TransactionQuery.Check check : query.checks()) {
             Command.Requirement required = check.read();
             if (required.condition() instanceof Precondition.OnRange range) {
                 ranges.add(shared(KeySlot.of(required.key()), range.keys()));

@@ -1,11 +1,8 @@
 package io.elastickv.embedded.internal.routing;
 
-import io.elastickv.embedded.internal.command.query.InventoryQuery;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.command.query.RangeQuery;
-import io.elastickv.embedded.internal.command.query.SlotQuery;
-import io.elastickv.embedded.internal.command.query.SpaceQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.raft.Replica;
@@ -30,8 +27,6 @@ import org.slf4j.LoggerFactory;
 final class QueryRunner {
     /** An endpoint logs under one name, to which logging configurations refer. */
     private static final Logger LOG = LoggerFactory.getLogger(ShardEndpoint.class);
-    /** A query for more keys than this does not run on an event loop. */
-    private static final int MANY_KEYS = 256;
 
     private final Replica group;
     private final ShardStateMachine stateMachine;
@@ -47,11 +42,12 @@ final class QueryRunner {
     /** Runs the query of {@code caller}, and passes the outcome to {@code reply}. */
     void run(Query query, Supplier<QueryResult> work, QueryReply caller, QueryReply reply) {
         DiskAccess disk = stateMachine.store().disk();
-        if (takesLong(query)) {
+        Execution execution = query.execution();
+        if (execution == Execution.SLOW) {
             answerOn(disk == null ? readers : disk.scanners(), whileAwaited(work, caller), reply);
         } else if (disk == null) {
             answer(work, reply);
-        } else if (query instanceof SlotQuery) {
+        } else if (execution == Execution.ON_LOOP || execution == Execution.LONG_POLL) {
             // These queries use state that belongs to the event loop, so only their reads move to another thread.
             CompletableFuture<?> loaded = Prefetch.beforeAnswering(stateMachine.state(), disk, query);
             if (loaded == null) {
@@ -77,18 +73,6 @@ final class QueryRunner {
             LOG.debug("rejected a query because the node is closing", e);
             reply.refused(ProposalCallback.Refusal.FAILED, null);
         }
-    }
-
-    static boolean takesLong(Query query) {
-        return query instanceof Query.Scan
-                || query instanceof SpaceQuery
-                || query instanceof SlotQuery.Entries
-                || (query instanceof InventoryQuery inventory && inventory.subject() == InventoryQuery.Subject.MAPS)
-                || (query instanceof RangeQuery
-                        && !(query instanceof RangeQuery.Page page && page.limit() <= MANY_KEYS))
-                || query instanceof Query.SlotKeys
-                || query instanceof Query.RandomKey
-                || (query instanceof Query.GetMany many && many.keys().size() > MANY_KEYS);
     }
 
     /** Runs a query and replies. Returns false without a reply if the query needs data that is not cached. */

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.Set;
@@ -39,7 +40,7 @@ final class ReplicaChooser {
      */
     @Nullable
     String preferredReader(ShardOperation.Read read) {
-        return LongPoll.mayWait(read.query) ? reachableLeader() : readerOfRelieved(read);
+        return read.query.execution() == Execution.LONG_POLL ? reachableLeader() : readerOfRelieved(read);
     }
 
     @Nullable

@@ -6,7 +6,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
@@ -241,7 +241,7 @@ public final class Requests {
             // A long poll or a request for key locks waits until other requests have run. It must not count toward the
             // node's limits on requests in flight. Otherwise waiting requests could fill the limits and keep out the
             // requests that they are waiting for.
-            boolean waits = LongPoll.mayWait(query) || query instanceof KeyLockQuery;
+            boolean waits = query.execution() == Execution.LONG_POLL || query.execution() == Execution.LOCK_TABLE;
             submit(client, read, waits ? Router.ALWAYS_ADMITTED : 0);
             return;
         }

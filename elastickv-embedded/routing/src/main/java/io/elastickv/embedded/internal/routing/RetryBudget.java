@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
-import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import java.time.Duration;
 
@@ -32,7 +32,7 @@ final class RetryBudget {
     boolean allows(ShardOperation operation, int operations, long nowNanos) {
         return operation.attemptsHere == 0
                 || !operation.isNewWork()
-                || (operation instanceof ShardOperation.Read read && read.query instanceof KeyLockQuery)
+                || (operation instanceof ShardOperation.Read read && read.query.execution() == Execution.LOCK_TABLE)
                 || operations <= FEW_OPERATIONS
                 || nowNanos - servedNanos < OUTAGE_NANOS
                 || nowNanos - operation.startNanos < OUTAGE_NANOS

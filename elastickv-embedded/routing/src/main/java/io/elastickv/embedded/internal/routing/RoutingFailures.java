@@ -4,7 +4,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.time.Duration;
@@ -54,7 +54,7 @@ public final class RoutingFailures {
                 // If a transaction times out while waiting for its key locks, report an overload, because the cause is
                 // contention.
                 operation.overloaded =
-                        operation instanceof ShardOperation.Read read && read.query instanceof KeyLockQuery;
+                        operation instanceof ShardOperation.Read read && read.query.execution() == Execution.LOCK_TABLE;
                 operation.lastProblem = "a key is locked by a transaction that was not committed or aborted in time;"
                         + " check that all shards are available, and retry";
             }

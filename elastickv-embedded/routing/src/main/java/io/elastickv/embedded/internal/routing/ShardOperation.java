@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import org.jspecify.annotations.Nullable;
@@ -220,7 +220,7 @@ abstract class ShardOperation {
             super(slot, startNanos, deadlineNanos);
             this.dividedBy = dividedBy;
             this.query = query;
-            this.atLeader = query instanceof KeyLockQuery;
+            this.atLeader = query.execution() == Execution.LOCK_TABLE;
             this.maxStalenessNanos = maxStalenessNanos;
             this.completion = completion;
         }

@@ -42,12 +42,7 @@ public final class ChangedParts implements KeyUse.Lookups {
      * whole maps would then omit live keys, and the timers of queues would end early.
      */
     public static boolean isLeasable(Query query) {
-        return query instanceof Query.Get
-                || query instanceof Query.Describe
-                || query instanceof Query.GetMany
-                || query instanceof RangeQuery.InSlot
-                || (query instanceof TransactionQuery.Read read && !readsQueue(read))
-                || query instanceof TransactionQuery.Observe;
+        return query.allowsLease() && !(query instanceof TransactionQuery.Read read && readsQueue(read));
     }
 
     private static boolean readsQueue(TransactionQuery.Read read) {
@@ -67,38 +62,23 @@ public final class ChangedParts implements KeyUse.Lookups {
 
     /** Returns the highest mark of the parts that the query reads, or {@code all} if the query may read any part. */
     static long indexFor(Query query, IntToLongFunction marks, long all) {
-        if (query instanceof Query.Get get) {
-            return indexFor(get.key(), marks, all);
-        } else if (query instanceof Query.Describe describe) {
-            return indexFor(describe.key(), marks, all);
-        } else if (query instanceof Query.GetMany many) {
-            long index = 0;
-            for (byte[] key : many.keys()) {
-                index = Math.max(index, indexFor(key, marks, all));
-            }
-            return index;
-        } else if (query instanceof TransactionQuery.Read read && onlyCompares(read)) {
-            long index = 0;
-            for (TransactionQuery.Check check : read.checks()) {
-                byte[] key = check.read().key();
-                boolean range = check.read().condition() instanceof Precondition.OnRange;
-                index = Math.max(
-                        index, range ? marks.applyAsLong(rangesOf(KeySlot.of(key))) : indexFor(key, marks, all));
-            }
-            return index;
+        byte[] onlyKey = query.onlyKey();
+        if (onlyKey != null) {
+            return indexFor(onlyKey, marks, all);
+        } else if (query.dependsOnWholeShard()) {
+            return all;
         }
-        return query instanceof RangeQuery.InSlot range ? marks.applyAsLong(rangesOf(range.slot())) : all;
-    }
-
-    /**
-     * Returns whether a query only confirms values. Other reads of transactions rely on the version of the whole shard.
-     */
-    private static boolean onlyCompares(TransactionQuery.Read read) {
-        return read.keys().isEmpty()
-                && read.page() == null
-                && read.changesAfter() == TransactionQuery.Read.NO_VERSION
-                && !read.checks().isEmpty()
-                && read.checks().stream().allMatch(check -> check.since() == TransactionQuery.Read.NO_VERSION);
+        RangeQuery.InSlot range = query.rangeRead();
+        long index = range == null ? 0 : marks.applyAsLong(rangesOf(range.slot()));
+        for (byte[] key : query.keysRead()) {
+            index = Math.max(index, indexFor(key, marks, all));
+        }
+        for (TransactionQuery.Check check : query.checks()) {
+            byte[] key = check.read().key();
+            boolean ofRange = check.read().condition() instanceof Precondition.OnRange;
+            index = Math.max(index, ofRange ? marks.applyAsLong(rangesOf(KeySlot.of(key))) : indexFor(key, marks, all));
+        }
+        return index;
     }
 
     private static long indexFor(byte[] key, IntToLongFunction marks, long all) {

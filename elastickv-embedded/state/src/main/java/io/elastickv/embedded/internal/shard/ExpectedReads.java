@@ -10,10 +10,8 @@ import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.SlotNumber;
 import io.elastickv.embedded.internal.command.field.TransactionId;
-import io.elastickv.embedded.internal.command.query.KeyWaitQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
-import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.Footprint;
@@ -70,17 +68,10 @@ final class ExpectedReads implements KeyUse.Lookups {
     }
 
     void add(Query query) {
-        if (query instanceof KeyWaitQuery wait) {
-            wait.added().forEach(item -> addRead(item.key(), false));
-        } else if (query instanceof TransactionQuery.Observe observe) {
-            observe.keys().forEach(key -> addRead(key, true));
-        } else if (query instanceof TransactionQuery.Read read) {
-            read.keys().forEach(key -> addRead(key, read.maxValueBytes() > 0));
-            read.checks().forEach(check -> addRequirement(check.read()));
-            RangeQuery.Page page = read.page();
-            if (page != null) {
-                addForSlot(page.slot(), () -> store.read(page.slot(), reader -> readPage(reader, page)));
-            }
+        query.keysRead().forEach(key -> addRead(key, query.needsValues()));
+        query.checks().forEach(check -> addRequirement(check.read()));
+        if (query.rangeRead() instanceof RangeQuery.Page page) {
+            addForSlot(page.slot(), () -> store.read(page.slot(), reader -> readPage(reader, page)));
         }
     }
 

@@ -112,13 +112,10 @@ final class QueryExecutor {
     }
 
     private @Nullable Blocker blocker(Query query, long readTimeMillis) {
-        if (query instanceof Query.Get get) {
-            return system.intents.blocker(get.key(), false, readTimeMillis);
-        }
-        if (query instanceof Query.Describe describe) {
-            return system.intents.blocker(describe.key(), false, readTimeMillis);
-        }
-        return query instanceof Query.GetMany many ? system.intents.blocker(many.keys(), false, readTimeMillis) : null;
+        byte[] key = query.onlyKey();
+        return key != null
+                ? system.intents.blocker(key, false, readTimeMillis)
+                : system.intents.blocker(query.keysRead(), false, readTimeMillis);
     }
 
     private QueryResult get(byte[] key, long readTimeMillis, boolean linearizable) {

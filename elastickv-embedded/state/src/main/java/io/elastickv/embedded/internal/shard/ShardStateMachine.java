@@ -626,7 +626,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             // query takes its data from the store, but looks up transactions' key locks in the old state object. The
             // new state may write to the same store, so the query may have read new data without seeing the locks that
             // go with it.
-            if (before == state || !(query instanceof RangeQuery.InSlot)) {
+            if (before == state || query.rangeRead() == null) {
                 return result;
             }
         }

@@ -12,11 +12,6 @@ import org.jspecify.annotations.Nullable;
 /** The queries of locks, semaphores and elections. */
 public sealed interface CoordinationQuery extends SlotQuery.OfService {
 
-    /** Returns whether a replica may hold back the answer until there is news. */
-    default boolean mayWait() {
-        return false;
-    }
-
     /**
      * Decides whether a long poll should keep waiting. If so, returns the object that identifies the awaited change,
      * such as a change of one lock. Returns null if the result must be sent now.
@@ -32,8 +27,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
      */
     record Turn(int slot, byte[] name, long ticket) implements CoordinationQuery {
         @Override
-        public boolean mayWait() {
-            return ticket != 0;
+        public Execution execution() {
+            return ticket != 0 ? Execution.LONG_POLL : Execution.ON_LOOP;
         }
 
         @Override
@@ -61,8 +56,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
      */
     record News(int slot, long session, int firstSlot, int lastSlot, long afterVersion) implements CoordinationQuery {
         @Override
-        public boolean mayWait() {
-            return true;
+        public Execution execution() {
+            return Execution.LONG_POLL;
         }
 
         @Override
@@ -97,8 +92,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
         }
 
         @Override
-        public boolean mayWait() {
-            return true;
+        public Execution execution() {
+            return Execution.LONG_POLL;
         }
 
         @Override
@@ -120,6 +115,11 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
      * {@code afterName}. The result is {@link CoordinationAnswer.Locks}.
      */
     record Locks(int slot, byte[] afterName) implements CoordinationQuery {
+        @Override
+        public Execution execution() {
+            return Execution.ON_LOOP;
+        }
+
         @Override
         public void writeTo(ByteWriter out) {
             out.putType(26);

@@ -22,6 +22,11 @@ public record InventoryQuery(Subject subject, int slot, byte[] after) implements
     }
 
     @Override
+    public Execution execution() {
+        return subject == Subject.MAPS ? Execution.SLOW : Execution.ON_LOOP;
+    }
+
+    @Override
     public void writeTo(ByteWriter out) {
         out.putType(34);
         out.putByte(SUBJECTS.indexOf(subject)).putVarint(slot).putBytes(after);

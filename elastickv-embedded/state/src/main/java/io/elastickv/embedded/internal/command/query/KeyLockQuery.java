@@ -17,6 +17,11 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
     /** Returns an ID of the transaction attempt to which the locks belong. */
     TransactionId owner();
 
+    @Override
+    default Execution execution() {
+        return Execution.LOCK_TABLE;
+    }
+
     /**
      * Locks several keys atomically: either all of the keys are locked, or none is. The request goes to the shard that
      * owns {@code slot}.

@@ -50,6 +50,21 @@ public record KeyWaitQuery(int slot, long setId, long sequence, List<Item> added
     }
 
     @Override
+    public Execution execution() {
+        return Execution.LONG_POLL;
+    }
+
+    @Override
+    public List<byte[]> keysRead() {
+        return added.stream().map(Item::key).toList();
+    }
+
+    @Override
+    public boolean needsValues() {
+        return false;
+    }
+
+    @Override
     public void writeTo(ByteWriter out) {
         out.putType(42);
         out.putVarint(slot).putLong(setId).putVarint(sequence);

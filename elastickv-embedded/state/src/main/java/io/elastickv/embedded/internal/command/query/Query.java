@@ -13,13 +13,36 @@ import java.util.List;
  * A read of a shard's state. Queries are never written to the log. A query is sent to another node if the calling node
  * has no replica of the shard.
  */
-public sealed interface Query extends Encodable {
+public sealed interface Query extends Encodable, DeclaredReads {
+
+    /** Returns where a replica runs this query. */
+    Execution execution();
+
+    /** Returns the query that is sent after {@link QueryResult.NeedsTime}; see {@link RangeQuery.InSlot#asOf}. */
+    default Query asOf(long millis) {
+        return this;
+    }
 
     /** Reads a key. The result is {@link QueryResult.Value}. */
     record Get(byte[] key) implements Query {
 
         public Get {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public Execution execution() {
+            return Execution.QUICK;
+        }
+
+        @Override
+        public byte[] onlyKey() {
+            return key;
+        }
+
+        @Override
+        public boolean allowsLease() {
+            return true;
         }
 
         @Override
@@ -34,6 +57,26 @@ public sealed interface Query extends Encodable {
 
         public Describe {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public Execution execution() {
+            return Execution.QUICK;
+        }
+
+        @Override
+        public byte[] onlyKey() {
+            return key;
+        }
+
+        @Override
+        public boolean needsValues() {
+            return false;
+        }
+
+        @Override
+        public boolean allowsLease() {
+            return true;
         }
 
         @Override
@@ -60,6 +103,21 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
+        public Execution execution() {
+            return Execution.forKeys(keys.size());
+        }
+
+        @Override
+        public List<byte[]> keysRead() {
+            return keys;
+        }
+
+        @Override
+        public boolean allowsLease() {
+            return true;
+        }
+
+        @Override
         public void writeTo(ByteWriter out) {
             out.putType(3);
             Fields.putKeys(out, keys);
@@ -81,6 +139,11 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
+        public Execution execution() {
+            return Execution.SLOW;
+        }
+
+        @Override
         public void writeTo(ByteWriter out) {
             out.putType(4);
             out.putLong(cursor);
@@ -93,6 +156,11 @@ public sealed interface Query extends Encodable {
      * {@link QueryResult.Count}.
      */
     record Size() implements Query {
+        @Override
+        public Execution execution() {
+            return Execution.QUICK;
+        }
+
         @Override
         public void writeTo(ByteWriter out) {
             out.putType(5);
@@ -107,6 +175,11 @@ public sealed interface Query extends Encodable {
 
         public SlotSize {
             Fields.checkSlot(slot);
+        }
+
+        @Override
+        public Execution execution() {
+            return Execution.QUICK;
         }
 
         @Override
@@ -129,6 +202,11 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
+        public Execution execution() {
+            return Execution.SLOW;
+        }
+
+        @Override
         public void writeTo(ByteWriter out) {
             out.putType(7);
             out.putVarint(slot);
@@ -142,6 +220,11 @@ public sealed interface Query extends Encodable {
      * @param seed the random seed that selects the key
      */
     record RandomKey(long seed) implements Query {
+        @Override
+        public Execution execution() {
+            return Execution.SLOW;
+        }
+
         @Override
         public void writeTo(ByteWriter out) {
             out.putType(8);
@@ -163,6 +246,11 @@ public sealed interface Query extends Encodable {
             Fields.checkSlot(first);
             Fields.checkSlot(last);
             Fields.checkSlotOrder(first, last);
+        }
+
+        @Override
+        public Execution execution() {
+            return Execution.QUICK;
         }
 
         @Override

@@ -11,6 +11,11 @@ public sealed interface RangeQuery extends Query.OnSlot {
     /** Returns the bounds of the range. The shard treats a range that includes system keys as empty. */
     KeyBounds keys();
 
+    @Override
+    default Execution execution() {
+        return Execution.SLOW;
+    }
+
     /**
      * A linearizable query for a range in one slot. Like a read of one key, the query may be answered with
      * {@link QueryResult.Blocked} or {@link QueryResult.NeedsTime}.
@@ -28,7 +33,18 @@ public sealed interface RangeQuery extends Query.OnSlot {
          * the current time, more keys could have expired by then, and the query could get the same answer forever. The
          * repeated query therefore uses the time of the first attempt.
          */
+        @Override
         InSlot asOf(long millis);
+
+        @Override
+        default InSlot rangeRead() {
+            return this;
+        }
+
+        @Override
+        default boolean allowsLease() {
+            return true;
+        }
     }
 
     /**
@@ -60,6 +76,11 @@ public sealed interface RangeQuery extends Query.OnSlot {
         @Override
         public Page asOf(long millis) {
             return new Page(slot, keys, reverse, limit, millis);
+        }
+
+        @Override
+        public Execution execution() {
+            return Execution.forKeys(limit);
         }
 
         @Override

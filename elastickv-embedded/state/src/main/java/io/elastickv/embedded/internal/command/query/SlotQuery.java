@@ -24,6 +24,11 @@ public sealed interface SlotQuery extends Query.OnSlot {
         }
 
         @Override
+        public Execution execution() {
+            return Execution.SLOW;
+        }
+
+        @Override
         public void writeTo(ByteWriter out) {
             out.putType(10);
             out.putVarint(slot)
@@ -55,6 +60,11 @@ public sealed interface SlotQuery extends Query.OnSlot {
         @Override
         public int slot() {
             return ranges.get(0).first();
+        }
+
+        @Override
+        public Execution execution() {
+            return Execution.LONG_POLL;
         }
 
         @Override

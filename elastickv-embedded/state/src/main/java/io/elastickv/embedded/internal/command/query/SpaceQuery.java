@@ -20,6 +20,11 @@ public record SpaceQuery(byte space, Query query) implements Query.OnSpace {
     }
 
     @Override
+    public Execution execution() {
+        return Execution.SLOW;
+    }
+
+    @Override
     public void writeTo(ByteWriter out) {
         out.putType(43);
         out.putByte(space).put(query);

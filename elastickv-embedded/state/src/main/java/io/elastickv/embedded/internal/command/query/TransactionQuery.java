@@ -14,6 +14,16 @@ import org.jspecify.annotations.Nullable;
 /** The queries with which a transaction reads. */
 public sealed interface TransactionQuery extends SlotQuery.OfService {
 
+    @Override
+    default Execution execution() {
+        return Execution.ON_LOOP;
+    }
+
+    @Override
+    default boolean allowsLease() {
+        return true;
+    }
+
     /**
      * Reads keys of one slot for a transaction while the second cluster version is active. The result is
      * {@link TransactionAnswer.Observed}.
@@ -22,6 +32,16 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
      *     use this flag. Later releases ignore the flag, because they queue writers at the leader.
      */
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements TransactionQuery {
+
+        @Override
+        public List<byte[]> keysRead() {
+            return keys;
+        }
+
+        @Override
+        public boolean dependsOnWholeShard() {
+            return true;
+        }
 
         @Override
         public void writeTo(ByteWriter out) {
@@ -69,9 +89,34 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
             return new Read(slot, slot, keys, 0, null, List.of(), NO_VERSION, 0);
         }
 
-        /** Returns the query that is sent after {@link QueryResult.NeedsTime}; see {@link RangeQuery.InSlot#asOf}. */
+        @Override
         public Read asOf(long millis) {
             return new Read(slot, lastSlot, keys, maxValueBytes, page, checks, changesAfter, millis);
+        }
+
+        @Override
+        public List<byte[]> keysRead() {
+            return keys;
+        }
+
+        @Override
+        public boolean needsValues() {
+            return maxValueBytes > 0;
+        }
+
+        @Override
+        public @Nullable Page rangeRead() {
+            return page;
+        }
+
+        /** Returns false if the query only confirms values. Other reads rely on the version of the whole shard. */
+        @Override
+        public boolean dependsOnWholeShard() {
+            return !keys.isEmpty()
+                    || page != null
+                    || changesAfter != NO_VERSION
+                    || checks.isEmpty()
+                    || checks.stream().anyMatch(check -> check.since() != NO_VERSION);
         }
 
         @Override
