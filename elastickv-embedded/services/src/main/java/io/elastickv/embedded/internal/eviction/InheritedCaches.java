@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.shard.CacheSample;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CacheRule;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.time.Duration;
@@ -51,7 +52,9 @@ public final class InheritedCaches {
 
     private CompletableFuture<Boolean> recordAll() {
         CompletableFuture<Boolean> done = completedFuture(true);
-        for (String map : CacheSample.jcacheMaps(replicas.get())) {
+        List<String> jcacheMaps = CacheSample.mapNames(
+                replicas.get(), map -> map.startsWith(CacheRoom.JCACHE_PREFIX) && CacheRoom.isCache(map));
+        for (String map : jcacheMaps) {
             if (!recorded.contains(map)) {
                 done = done.thenCompose(previous -> record(map));
             }

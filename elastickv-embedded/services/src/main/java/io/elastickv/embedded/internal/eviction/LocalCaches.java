@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.shard.CacheSample;
 import io.elastickv.embedded.internal.shard.EvictionSample.Candidate;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CacheRule;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -120,7 +121,7 @@ public final class LocalCaches {
     private synchronized List<Item> sizes(MemoryLevel now) {
         long beganNanos = store.nanoTime();
         if (beganNanos - sizesExpireNanos >= 0 || unclassified.stream().anyMatch(cache -> ruleOf(cache) != null)) {
-            sizes = CacheSample.measure(replicas.get());
+            sizes = CacheSample.measure(replicas.get(), CacheRoom::isCache);
             storedBytesOfSizes = now.info().storedBytes();
             unclassified.clear();
             rules.forgetOld();
@@ -137,7 +138,7 @@ public final class LocalCaches {
         if (rule == null) {
             unclassified.add(cache);
         }
-        return CacheSample.evictablePart(replicas.get(), cache, rule == null ? CacheRule.OFF : rule, probes);
+        return EvictableEntries.sizeOf(replicas.get(), cache, rule == null ? CacheRule.OFF : rule, probes);
     }
 
     private @Nullable CacheRule ruleOf(Item cache) {
@@ -187,8 +188,8 @@ public final class LocalCaches {
             for (Item cache : large) {
                 CacheRule rule = ruleOf(cache);
                 if (rule != null && !rule.evictsNone()) {
-                    sample.addAll(
-                            CacheSample.evictable(CacheSample.take(replica, cache.id(), size / entries, random), rule));
+                    sample.addAll(EvictableEntries.among(
+                            CacheSample.take(replica, cache.id(), size / entries, random), rule));
                 }
             }
         }

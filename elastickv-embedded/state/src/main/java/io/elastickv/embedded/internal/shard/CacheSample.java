@@ -1,13 +1,9 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.field.ScanPosition;
 import io.elastickv.embedded.internal.command.query.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shard.EvictionSample.Candidate;
-import io.elastickv.embedded.internal.shared.CacheEntryKind;
-import io.elastickv.embedded.internal.shared.CacheRoom;
-import io.elastickv.embedded.internal.shared.CacheRule;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
@@ -15,17 +11,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /** Measures and samples the caches in local replicas (ADR 0090). Must not be used on an event loop. */
 public final class CacheSample {
     /** From a slot with more keys of a cache, which share a hash tag, a sample takes only a part. */
     private static final int CROWDED = 256;
-
-    // The limits of the sample whose values show how much of a cache is evictable.
-    private static final int MIN_PROBES = 32;
-    private static final int MAX_PROBES = 256;
-    private static final double PROBED_BYTES = 1 << 20;
 
     private CacheSample() {}
 
@@ -35,72 +27,31 @@ public final class CacheSample {
     }
 
     /** Returns the size of each cache, summed over the replicas. */
-    public static List<Item> measure(List<ShardStateMachine> replicas) {
+    public static List<Item> measure(List<ShardStateMachine> replicas, Predicate<String> isCache) {
         Map<byte[], Item> caches = new TreeMap<>(Arrays::compareUnsigned);
         for (ShardStateMachine replica : replicas) {
-            replica.read(CacheSample::cachesOf).forEach(cache -> caches.merge(cache.id(), cache, Item::plus));
+            replica.read(state -> cachesOf(state, isCache))
+                    .forEach(cache -> caches.merge(cache.id(), cache, Item::plus));
         }
         return List.copyOf(caches.values());
     }
 
-    /** Returns the names of the maps in which the replicas hold JCache caches. */
-    public static List<String> jcacheMaps(List<ShardStateMachine> replicas) {
+    /** Returns the names of the wanted maps that the replicas hold. */
+    public static List<String> mapNames(List<ShardStateMachine> replicas, Predicate<String> wanted) {
         return replicas.stream()
                 .map(replica -> replica.read(state -> state.store.mapPrefixes(new byte[0], Integer.MAX_VALUE)))
                 .flatMap(List::stream)
                 .map(ReservedKeys::mapName)
-                .filter(map -> map.startsWith(CacheRoom.JCACHE_PREFIX) && CacheRoom.isCache(map))
+                .filter(wanted)
                 .distinct()
                 .toList();
     }
 
-    private static List<Item> cachesOf(AppliedState state) {
+    private static List<Item> cachesOf(AppliedState state, Predicate<String> isCache) {
         return state.store.mapPrefixes(new byte[0], Integer.MAX_VALUE).stream()
-                .filter(prefix -> !state.owned.isEmpty() && CacheRoom.isCache(ReservedKeys.mapName(prefix)))
+                .filter(prefix -> !state.owned.isEmpty() && isCache.test(ReservedKeys.mapName(prefix)))
                 .map(prefix ->
                         InventoryQueries.measure(state.store, prefix, state.owned.first(), state.owned.last(), 0))
-                .toList();
-    }
-
-    /** Estimates the size of those entries of a cache that its rule lets give way. */
-    public static Item evictablePart(
-            List<ShardStateMachine> replicas, Item cache, CacheRule rule, RandomGenerator random) {
-        if (rule.evictsAll() || cache.entries() == 0) {
-            return cache;
-        }
-        List<Candidate> sample = new ArrayList<>();
-        if (!rule.evictsNone()) {
-            double probes =
-                    Math.max(MIN_PROBES, Math.min(MAX_PROBES, PROBED_BYTES * cache.entries() / memoryOf(cache)));
-            replicas.forEach(replica -> sample.addAll(take(replica, cache.id(), probes / cache.entries(), random)));
-        }
-        List<Candidate> evictable = evictable(sample, rule);
-        return evictable.isEmpty()
-                ? new Item(cache.id(), 0, 0, true)
-                : new Item(
-                        cache.id(),
-                        Math.max(1, cache.entries() * evictable.size() / sample.size()),
-                        Math.round(cache.bytes() * lengthOf(evictable) / lengthOf(sample)),
-                        true);
-    }
-
-    private static double lengthOf(List<Candidate> entries) {
-        return entries.stream()
-                .mapToDouble(entry -> entry.key().length + entry.valueLength())
-                .sum();
-    }
-
-    /** Returns those sampled entries of a cache that its rule lets give way. */
-    public static List<Candidate> evictable(List<Candidate> sample, CacheRule rule) {
-        if (rule.evictsAll() || sample.isEmpty()) {
-            return sample;
-        }
-        String map = ReservedKeys.mapName(sample.get(0).key());
-        return sample.stream()
-                .filter(entry -> {
-                    Bytes value = entry.value();
-                    return value != null && rule.evicts(CacheEntryKind.of(map, value));
-                })
                 .toList();
     }
 

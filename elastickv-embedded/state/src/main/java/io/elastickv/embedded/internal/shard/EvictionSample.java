@@ -92,8 +92,7 @@ public final class EvictionSample {
         }
 
         /** Returns the value, or null if the entry has changed since the sample was taken. */
-        @Nullable
-        Bytes value() {
+        public @Nullable Bytes value() {
             StoredValue stored = read(reader -> reader.get(key));
             return stored == null || stored.version() != version ? null : UnsafeBytes.wrap(stored.value());
         }

@@ -36,6 +36,9 @@ public interface CacheRoom {
 
     /**
      * Returns whether a map may give way to other data. Without its timestamps, Hibernate would trust outdated queries.
+     * The node itself recognizes these regions, because nodes without the JCache module also evict.
+     *
+     * <p>The JCache jar of release 0.4.0 calls this method, so this interface must keep its package.
      */
     static boolean isCache(String map) {
         return PREFIXES.stream().anyMatch(map::startsWith)
