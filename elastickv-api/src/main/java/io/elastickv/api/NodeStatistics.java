@@ -54,6 +54,30 @@ public interface NodeStatistics {
     }
 
     /**
+     * Returns a quantile of the duration of this node's read requests in the last 10 to 20 seconds, including failed
+     * requests. A call can consist of several requests. Reads that the calling thread answers, such as
+     * {@link #leaseReads()}, are not measured.
+     *
+     * @param quantile a number from 0 to 1, such as 0.5 for the median
+     * @return the duration with an error of at most 7 %, or an empty optional if no request has ended in that period
+     * @throws IllegalArgumentException if the quantile is out of range
+     */
+    default Optional<Duration> readLatency(double quantile) {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns a quantile of the duration of this node's write requests, as {@link #readLatency} does for reads.
+     *
+     * @param quantile a number from 0 to 1, such as 0.5 for the median
+     * @return the duration, or an empty optional if no request has ended recently
+     * @throws IllegalArgumentException if the quantile is out of range
+     */
+    default Optional<Duration> writeLatency(double quantile) {
+        return Optional.empty();
+    }
+
+    /**
      * Returns the number of transactions that have finished on this node. The number includes the operations that run
      * as transactions internally: function calls, snapshot reads, and {@code compute} calls on contended keys.
      *

@@ -184,6 +184,16 @@ final class LocalStatistics implements NodeStatistics {
     }
 
     @Override
+    public Optional<Duration> readLatency(double quantile) {
+        return context.router().outcomes().reads.quantile(quantile);
+    }
+
+    @Override
+    public Optional<Duration> writeLatency(double quantile) {
+        return context.router().outcomes().writes.quantile(quantile);
+    }
+
+    @Override
     public long leaseReads() {
         return context.router().admission().leaseReads();
     }

@@ -377,7 +377,18 @@ public final class Store {
     <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
         awaitStartup();
         long nowNanos = nanoTime();
-        call.start(requests.patient().continuing(nowNanos), nowNanos + timeoutNanos, completion);
+        call.start(requests.patient().continuing(nowNanos), nowNanos + timeoutNanos, new Completion<>() {
+            @Override
+            public void success(T result) {
+                completion.success(result);
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                router.outcomes().failures.add(failure, nowNanos, nanoTime());
+                completion.failure(failure);
+            }
+        });
     }
 
     private void awaitStartup() {
@@ -403,6 +414,7 @@ public final class Store {
 
             @Override
             public void failure(ElastickvException failure) {
+                router.outcomes().failures.add(failure, nowNanos, nanoTime());
                 callback(() -> future.completeExceptionally(failure));
             }
         });

@@ -197,6 +197,7 @@ public final class Admission {
 
     /** Releases the capacity that the operation holds. This method is idempotent. */
     public void release(ShardOperation operation) {
+        operation.endObservation();
         if (operation instanceof ShardOperation.Write write) {
             sent(write);
         }

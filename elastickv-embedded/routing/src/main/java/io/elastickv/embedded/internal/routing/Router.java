@@ -52,6 +52,7 @@ public final class Router implements Routes {
     private final String self;
     private final Rpc rpc;
     private final Admission admission;
+    private final CallOutcomes outcomes;
     private final LongUnaryOperator jitter;
     private final Scheduler scheduler;
     private final FullNodes fullNodes = new FullNodes();
@@ -113,6 +114,7 @@ public final class Router implements Routes {
         this.versions = new VersionGate(self, maxOperations, scheduler, upgradeDelay);
         this.jitter = jitter;
         this.scheduler = scheduler;
+        this.outcomes = new CallOutcomes(scheduler::nanoTime);
         this.admission = new Admission(maxOperations, maxBytes);
         this.server = new RouterServer(self, this, rpc, MemoryLimits.HERE.forwardedBytes());
     }
@@ -518,6 +520,10 @@ public final class Router implements Routes {
         return fullNodes;
     }
 
+    public CallOutcomes outcomes() {
+        return outcomes;
+    }
+
     public CallMetrics metrics() {
         return admission.metrics();
     }
@@ -561,6 +567,7 @@ public final class Router implements Routes {
         } else if (client == null) {
             failure = new UnavailableException("node " + self + ": the requested Raft group is not known on this node");
         } else {
+            outcomes.observe(client.route(), operation);
             try {
                 client.loop().execute(() -> client.take(operation));
                 return;

@@ -251,6 +251,11 @@ public final class ShardClient implements EventLoop.Ticker {
     /** Records that the shard has served an attempt, which lifts the limit on retries. */
     void served(ShardOperation operation) {
         budgetOf(operation).served(loop.nowNanos());
+        if (operation instanceof ShardOperation.Write) {
+            route.writes.answered(loop.nowNanos());
+        } else if (operation.awaited != null) {
+            route.reads.answered(loop.nowNanos());
+        }
     }
 
     ShardClient ownerOf(ShardOperation operation) {
@@ -276,6 +281,7 @@ public final class ShardClient implements EventLoop.Ticker {
     }
 
     private void move(ShardOperation operation, ShardClient owner) {
+        operation.stopAwaitingShard();
         pending.remove(operation);
         window.remove(operation);
         if (operation instanceof ShardOperation.Write write) {
@@ -411,6 +417,11 @@ public final class ShardClient implements EventLoop.Ticker {
     }
 
     private void expire(ShardOperation operation) {
+        if (operation.awaited != null) {
+            operation.awaited.timedOut(loop.nowNanos());
+        } else if (operation instanceof ShardOperation.Write write && write.completion instanceof IncrementSum) {
+            route.writes.timedOut(loop.nowNanos());
+        }
         ElastickvException failure = failures.timedOut(operation, session.isOpen());
         finish(operation);
         operation.fail(failure);
@@ -427,6 +438,9 @@ public final class ShardClient implements EventLoop.Ticker {
                 leaderTerm = route.term();
                 readRetries.served(loop.nowNanos());
                 writeRetries.served(loop.nowNanos());
+                // The silence of the former leader says nothing about the new leader.
+                route.reads.answered(loop.nowNanos());
+                route.writes.answered(loop.nowNanos());
             }
         });
     }

@@ -91,6 +91,14 @@ abstract class ShardOperation {
     /** The place in the leader's queue that the next attempt takes over. */
     long ticket = WaitTerms.NO_TICKET;
 
+    /** Counts the operation as pending at its first shard, or is null. */
+    @Nullable
+    Responsiveness awaited;
+
+    /** Receives the duration of the operation, or is null. */
+    @Nullable
+    Latencies latencies;
+
     public ShardOperation(int slot, long startNanos, long deadlineNanos) {
         this.slot = slot;
         this.startNanos = startNanos;
@@ -112,6 +120,22 @@ abstract class ShardOperation {
     /** Returns whether this operation is a write with an attempt whose outcome is pending or unknown. */
     boolean mayHaveTakenEffect() {
         return this instanceof Write write && (write.maybeApplied || attemptPending);
+    }
+
+    /** Ends what {@link CallOutcomes#observe} has begun. This method is idempotent. */
+    final void endObservation() {
+        stopAwaitingShard();
+        if (latencies != null) {
+            latencies.add(startNanos);
+            latencies = null;
+        }
+    }
+
+    final void stopAwaitingShard() {
+        if (awaited != null) {
+            awaited.end();
+            awaited = null;
+        }
     }
 
     public abstract void fail(ElastickvException failure);

@@ -23,6 +23,9 @@ public final class ShardRoute {
      */
     private static final long GUESSED = 0;
 
+    public final Responsiveness reads = new Responsiveness();
+    public final Responsiveness writes = new Responsiveness();
+
     private final int id;
     private volatile long ownershipEpoch;
     private volatile List<SlotRange> slots;
