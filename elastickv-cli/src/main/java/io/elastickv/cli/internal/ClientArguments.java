@@ -6,8 +6,10 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ReadConsistency;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.CharsetEncoder;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +20,7 @@ public final class ClientArguments {
 
     private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
     private static final String STALE = "stale=";
+    private static final HexFormat BYTE_ESCAPES = HexFormat.of().withPrefix("\\x");
 
     private ClientArguments() {}
 
@@ -67,13 +70,23 @@ public final class ClientArguments {
 
     /**
      * Formats a key as one line of text. A key that is valid UTF-8 is decoded, and bytes that would disturb a terminal
-     * are escaped.
+     * are escaped. {@link KeyFormat#unescape} restores the key.
      */
     public static String printable(Bytes key) {
         byte[] bytes = key.toByteArray();
         try {
             String decoded = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-            return TerminalText.escape(decoded.replace("\\", "\\\\"));
+            CharsetEncoder terminal = TerminalText.charset().newEncoder();
+            StringBuilder text = new StringBuilder();
+            decoded.replace("\\", "\\\\").codePoints().forEach(point -> {
+                String character = Character.toString(point);
+                // The escape of a control character above 0x7f would look like a single byte, and the tool refuses
+                // U+FFFD in arguments.
+                boolean asBytes = point > 0x7f
+                        && (Character.isISOControl(point) || point == 0xfffd || !terminal.canEncode(character));
+                text.append(asBytes ? BYTE_ESCAPES.formatHex(character.getBytes(UTF_8)) : character);
+            });
+            return TerminalText.escape(text.toString());
         } catch (CharacterCodingException e) {
             StringBuilder text = new StringBuilder();
             for (byte each : bytes) {

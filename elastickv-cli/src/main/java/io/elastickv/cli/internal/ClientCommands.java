@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -133,6 +134,9 @@ public final class ClientCommands {
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
 
+        @Mixin
+        private KeyFormat format = new KeyFormat();
+
         @Parameters(
                 index = "1",
                 arity = "0..1",
@@ -153,7 +157,7 @@ public final class ClientCommands {
             Bytes bytes = bytes();
             long version = session()
                     .store()
-                    .put(Bytes.utf8(key), bytes, expiry == null ? options : options.expireAfter(expiry))
+                    .put(format.parse(key), bytes, expiry == null ? options : options.expireAfter(expiry))
                     .version();
             return succeed(Json.of("version", version), "version " + version);
         }
@@ -178,11 +182,17 @@ public final class ClientCommands {
         }
     }
 
-    @Command(name = "get", description = "Prints the value of a key.")
+    @Command(
+            name = "get",
+            description = "Prints the value of a key. If no key is written exactly like KEY, prints the value of the"
+                    + " key that scan shows as KEY.")
     private static final class Get extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
+
+        @Mixin
+        private KeyFormat format = new KeyFormat();
 
         @Option(
                 names = "--consistency",
@@ -198,7 +208,7 @@ public final class ClientCommands {
 
         @Override
         public Integer call() {
-            Optional<VersionedValue> found = session().store().get(Bytes.utf8(key), consistency);
+            Optional<VersionedValue> found = find();
             if (found.isEmpty()) {
                 return notFound(session());
             }
@@ -212,6 +222,20 @@ public final class ClientCommands {
             }
             return ExitCode.OK;
         }
+
+        private Optional<VersionedValue> find() {
+            Bytes named = format.parse(key);
+            Optional<Bytes> printed = format.printedAs(key);
+            // Escapes can make the text longer than any key.
+            if (printed.isPresent() && named.length() > Limits.MAX_KEY_BYTES) {
+                return read(printed.get());
+            }
+            return read(named).or(() -> printed.flatMap(this::read));
+        }
+
+        private Optional<VersionedValue> read(Bytes bytes) {
+            return session().store().get(bytes, consistency);
+        }
     }
 
     @Command(name = "delete", description = "Deletes a key.")
@@ -220,9 +244,16 @@ public final class ClientCommands {
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
 
+        @Mixin
+        private KeyFormat format = new KeyFormat();
+
         @Override
         public Integer call() {
-            if (!session().store().delete(Bytes.utf8(key))) {
+            if (!session().store().delete(format.parse(key))) {
+                // Trying the other key would make a repeated command delete two different keys.
+                if (format.printedAs(key).isPresent()) {
+                    output().notice("to delete a key that scan has printed, add --escaped");
+                }
                 return notFound(session());
             }
             return succeed(Json.of("deleted", true), "deleted");
@@ -246,6 +277,9 @@ public final class ClientCommands {
                 description = "Prints only keys that start with TEXT. All keys are still scanned.")
         private String prefix = "";
 
+        @Mixin
+        private KeyFormat format = new KeyFormat();
+
         @Override
         public Integer call() {
             if (limit < 1) {
@@ -264,7 +298,7 @@ public final class ClientCommands {
 
         /** Passes the matching keys to {@code visitor}. Returns true if more keys match than the limit allows. */
         private boolean scan(Consumer<Bytes> visitor) {
-            byte[] start = Bytes.utf8(prefix).toByteArray();
+            byte[] start = format.parse(prefix).toByteArray();
             long printed = 0;
             ScanCursor cursor = ScanCursor.START;
             do {
@@ -291,10 +325,13 @@ public final class ClientCommands {
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
 
+        @Mixin
+        private KeyFormat format = new KeyFormat();
+
         @Override
         public Integer call() {
             ClusterView cluster = session().cluster();
-            KeyLocation location = cluster.explain(Bytes.utf8(key));
+            KeyLocation location = cluster.explain(format.parse(key));
             List<String> replicas = cluster.shardOfSlot(location.slot()).replicas();
             return succeed(
                     Json.of("slot", location.slot())

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Limits;
 import io.elastickv.embedded.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -14,7 +15,13 @@ import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -98,6 +105,56 @@ class ExactInputIT {
         run(ExitCode.USAGE, "put refused Größe\nput refused \"two\n".getBytes(ISO_8859_1));
         assertThat(err.toString(UTF_8)).contains("LC_ALL", "line 1: the text is not valid UTF-8", "line 2: word 3");
         assertThat(stored("refused")).isEmpty();
+    }
+
+    @Test
+    void everyKeyThatScanPrintsCanBeReadAndDeleted() {
+        Random random = new Random(88);
+        Set<Bytes> keys = new HashSet<>();
+        keys.add(Bytes.utf8("any:" + "\0".repeat(Limits.MAX_KEY_BYTES - 4)));
+        while (keys.size() < 60) {
+            keys.add(KeyFormatTest.randomKey("any:" + keys.size() + ":", random));
+        }
+        keys.forEach(key -> cluster.node(0).store().put(key, Bytes.utf8(hex(key))));
+        run(ExitCode.OK, new byte[0], "scan", "--escaped", "--prefix", "any\\x3a");
+        List<String> printed = out.toString(UTF_8).lines().toList();
+
+        for (String command : List.of("get", "get --escaped")) {
+            run(ExitCode.OK, forEach(command, printed));
+            assertThat(out.toString(UTF_8).lines())
+                    .containsExactlyInAnyOrderElementsOf(
+                            keys.stream().map(ExactInputIT::hex).toList());
+        }
+        run(ExitCode.OK, forEach("delete --escaped", printed));
+        assertThat(keys).allMatch(key -> cluster.node(0).store().get(key).isEmpty());
+    }
+
+    private static String hex(Bytes key) {
+        return HexFormat.of().formatHex(key.toByteArray());
+    }
+
+    private static byte[] forEach(String command, List<String> keys) {
+        return keys.stream()
+                .map(key -> command + " -- \"" + key.replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n")
+                .collect(Collectors.joining())
+                .getBytes(UTF_8);
+    }
+
+    @Test
+    void aKeyThatLooksEscapedIsTakenAsWrittenUnlessAnOptionSaysOtherwise() {
+        String script = """
+                put --escaped k\\x00 binary
+                put k\\x00 literal
+                get k\\x00
+                get --escaped k\\x00
+                get --base64 awA=
+                delete k\\x00
+                delete k\\x00
+                """;
+        run(ExitCode.NOT_FOUND, script.getBytes(UTF_8));
+        assertThat(out.toString(UTF_8).lines().skip(2)).containsExactly("literal", "binary", "binary", "deleted");
+        assertThat(err.toString(UTF_8)).contains("add --escaped");
+        assertThat(stored("k\0")).contains("binary");
     }
 
     @Test
