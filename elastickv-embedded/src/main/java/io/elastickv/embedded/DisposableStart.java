@@ -2,7 +2,6 @@ package io.elastickv.embedded;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.common.NodeNames;
-import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
@@ -57,7 +56,7 @@ final class DisposableStart {
             try {
                 NodeDirectory.Stored stored = NodeDirectory.peek(directory);
                 String chosen = name == null && stored != null ? stored.name() : newName;
-                return EmbeddedNode.start(check.apply(new Identity(chosen, directory, network)));
+                return Elastickv.startBuiltIn(check.apply(new Identity(chosen, directory, network)));
             } catch (RuntimeException e) {
                 if (fixed == null && !NodeDirectory.hasCluster(directory)) {
                     InstanceDirectory.discard(directory);

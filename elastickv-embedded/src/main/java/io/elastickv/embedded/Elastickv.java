@@ -61,10 +61,14 @@ import org.slf4j.LoggerFactory;
  * node.awaitReady(Duration.ofSeconds(30));
  * }</pre>
  *
- * <p>Instances without volumes, such as those of a Kubernetes Deployment, need only two settings:
+ * <p>Instances without volumes, such as those of a Kubernetes Deployment, need only three settings:
  *
  * <pre>{@code
- * ElastickvNode node = Elastickv.builder().disposable().meetingPlace(MeetingPlace.jdbc(dataSource)).start();
+ * ElastickvNode node = Elastickv.builder()
+ *         .disposable()
+ *         .meetingPlace(MeetingPlace.jdbc(dataSource))
+ *         .generateSharedSecret()
+ *         .start();
  * }</pre>
  *
  * <p>Most settings are validated by {@link #start()}, not by the method that sets them. The builder is not thread-safe.
@@ -1022,7 +1026,14 @@ public final class Elastickv {
         if (directory != null) {
             DisposableHint.warning(config.name(), directory).ifPresent(LOG::warn);
         }
-        return replication == null ? EmbeddedNode.start(config) : replication.start(config);
+        return replication == null ? startBuiltIn(config) : replication.start(config);
+    }
+
+    /** Starts a node of the built-in engine. The warning follows the start, which may take several attempts. */
+    static ElastickvNode startBuiltIn(NodeConfig config) {
+        ElastickvNode node = EmbeddedNode.start(config);
+        config.network().openPortWarning().ifPresent(warning -> LOG.warn("node {}: {}", config.name(), warning));
+        return node;
     }
 
     private NodeConfig check(@Nullable String name, @Nullable Path dataDirectory, NetworkSettings network) {

@@ -9,7 +9,8 @@
     </appender>
     <!-- For more detail, run the tool with -Delastickv.log=DEBUG. -->
     <logger name="io.elastickv" level="${elastickv.log:-WARN}"/>
-    <!-- These warnings about a JGroups stack concern members, and not a tool that joins briefly. -->
+    <!-- These warnings about a JGroups stack or an open port concern members, and not a tool that joins briefly. -->
+    <logger name="io.elastickv.embedded.Elastickv" level="${elastickv.log:-ERROR}"/>
     <logger name="org.jgroups.protocols.FORK" level="${elastickv.log:-ERROR}"/>
     <logger name="io.elastickv.jgroupsraft.internal.channel.RaftChannel" level="${elastickv.log:-ERROR}"/>
     <root level="WARN">

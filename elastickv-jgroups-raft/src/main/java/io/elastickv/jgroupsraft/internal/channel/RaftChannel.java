@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jgroups.JChannel;
@@ -23,7 +24,7 @@ public final class RaftChannel implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftChannel.class);
 
     private final String node;
-    private final int probePort;
+    private final NodeConfig.Network network;
     private final ChannelThreads threads;
     private final BaseStack base;
     private final StoreLinks links;
@@ -54,7 +55,7 @@ public final class RaftChannel implements AutoCloseable {
             StackSource source,
             String clusterName) {
         this.node = node;
-        this.probePort = network.probePort();
+        this.network = network;
         this.threads = new ChannelThreads(node);
         this.links = new StoreLinks(node, threads);
         if (source instanceof StackSource.Xml xml) {
@@ -133,9 +134,13 @@ public final class RaftChannel implements AutoCloseable {
             JChannel started = base.connect(links, protocols);
             channel = started;
             TransportWarnings.of(links.getTransport()).forEach(warning -> LOG.warn("node {}: {}", node, warning));
+            Optional<String> openPort = base instanceof DefaultStack
+                    ? network.openPortWarning()
+                    : TransportWarnings.openPort(links.getTransport());
+            openPort.ifPresent(warning -> LOG.warn("node {}: {}", node, warning));
             mbeans.register(started);
-            if (probePort != 0) {
-                probe = new ProbeServer(node, started, probePort, threads);
+            if (network.probePort() != 0) {
+                probe = new ProbeServer(node, started, network.probePort(), threads);
             }
             connected = true;
         } catch (IllegalStateException | IllegalArgumentException e) {

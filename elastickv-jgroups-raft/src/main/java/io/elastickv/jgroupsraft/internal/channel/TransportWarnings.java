@@ -1,15 +1,25 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
+import java.io.IOException;
 import java.lang.reflect.Field;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLServerSocket;
+import org.jgroups.protocols.AUTH;
 import org.jgroups.protocols.BasicTCP;
 import org.jgroups.protocols.Bundler;
 import org.jgroups.protocols.PerDestinationBundler;
+import org.jgroups.protocols.SSL_KEY_EXCHANGE;
+import org.jgroups.protocols.SYM_ENCRYPT;
 import org.jgroups.protocols.TCP;
 import org.jgroups.protocols.TP;
 import org.jgroups.protocols.TransferQueueBundler;
 import org.jgroups.stack.DiagnosticsHandler;
+import org.jgroups.stack.Protocol;
+import org.jgroups.util.SocketFactory;
 import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +51,37 @@ final class TransportWarnings {
                     + " that attribute");
         }
         return warnings;
+    }
+
+    /** Returns a warning if an application's stack listens beyond loopback, and has no known authentication. */
+    static Optional<String> openPort(TP transport) {
+        InetAddress address = transport.getBindAddr();
+        if (address == null || address.isLoopbackAddress()) {
+            return Optional.empty();
+        }
+        for (Protocol protocol = transport; protocol != null; protocol = protocol.getUpProtocol()) {
+            // ASYM_ENCRYPT alone hands its key to every node that asks.
+            if (protocol instanceof AUTH || protocol instanceof SYM_ENCRYPT || protocol instanceof SSL_KEY_EXCHANGE) {
+                return Optional.empty();
+            }
+        }
+        return transport instanceof TCP && mayUseTls(transport)
+                ? Optional.empty()
+                : Optional.of(
+                        "the JGroups stack listens on " + address.getHostAddress()
+                                + " without authentication, so anyone who reaches its port can read and change all data."
+                                + " Configure TLS with client certificates, SYM_ENCRYPT, or ASYM_ENCRYPT with SSL_KEY_EXCHANGE");
+    }
+
+    private static boolean mayUseTls(TP transport) {
+        SocketFactory factory = transport.getSocketFactory();
+        try {
+            ServerSocket unbound = factory.createServerSocket("jgroups.tcp.server");
+            factory.close(unbound);
+            return unbound instanceof SSLServerSocket;
+        } catch (IOException | RuntimeException e) {
+            return true; // The application's factory need not support unbound sockets.
+        }
     }
 
     private static boolean hasOneSenderThread(Bundler bundler) {

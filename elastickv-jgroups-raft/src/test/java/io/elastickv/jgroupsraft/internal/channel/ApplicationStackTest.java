@@ -15,6 +15,7 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -27,16 +28,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.ASYM_ENCRYPT;
 import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.SYM_ENCRYPT;
 import org.jgroups.protocols.TCP;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
+import org.jgroups.util.DefaultSocketFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -246,6 +250,22 @@ class ApplicationStackTest {
                 .getDiagnosticsHandler()
                 .setPasscode("secret");
         assertThat(TransportWarnings.of(transport)).isEmpty();
+    }
+
+    @Test
+    void aStackBeyondLoopbackWithoutAuthenticationIsReported() throws Exception {
+        TCP transport = new TCP(); // The transport never starts, so it binds no socket.
+        transport.setBindAddr(InetAddress.getLoopbackAddress());
+        assertThat(TransportWarnings.openPort(transport)).isEmpty();
+
+        transport.setBindAddr(InetAddress.getByAddress(new byte[4]));
+        assertThat(TransportWarnings.openPort(transport).orElseThrow()).contains("0.0.0.0 without authentication");
+        transport.setUpProtocol(new SYM_ENCRYPT());
+        assertThat(TransportWarnings.openPort(transport)).isEmpty();
+        transport.setUpProtocol(new ASYM_ENCRYPT());
+        assertThat(TransportWarnings.openPort(transport)).isPresent();
+        transport.setSocketFactory(new DefaultSocketFactory(SSLContext.getDefault()));
+        assertThat(TransportWarnings.openPort(transport)).isEmpty();
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +68,27 @@ public record NodeConfig(
             Contacts contacts,
             @Nullable TlsPolicy tls,
             int probePort,
-            LinkFilter linkFilter) {}
+            LinkFilter linkFilter) {
+
+        /** Returns a warning if other machines can connect without authentication. May look up the host's name. */
+        public Optional<String> openPortWarning() {
+            if ((tls != null && !tls.allowsPlainText()) || listensOnLoopback()) {
+                return Optional.empty();
+            }
+            return Optional.of("the node listens on " + bindAddress.host() + " without authentication, so anyone who"
+                    + " reaches its port can read and change all data, including objects that the application deserializes. "
+                    + (tls != null
+                            ? "Remove allowPlainText once all nodes use TLS"
+                            : "Give all nodes sharedSecret, tls or, with a meeting place, generateSharedSecret"
+                                    + " (elastickv.generate-shared-secret=true in Spring Boot). For a running cluster,"
+                                    + " follow the steps in the manual's page on encryption"));
+        }
+
+        private boolean listensOnLoopback() {
+            InetSocketAddress resolved = new InetSocketAddress(bindAddress.host(), 0);
+            return !resolved.isUnresolved() && resolved.getAddress().isLoopbackAddress();
+        }
+    }
 
     /**
      * The settings with which the node finds its cluster.
