@@ -82,6 +82,12 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-s3</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded-test-support</artifactId>
             <type>test-jar</type>
             <scope>test</scope>

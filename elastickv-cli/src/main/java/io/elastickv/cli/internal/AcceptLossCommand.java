@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
         name = "accept-loss",
         description = "Lets a cluster of disposable nodes continue after the loss of a majority or of all instances."
                 + " The cluster continues from the surviving replicas, or from the meeting place. Acknowledged writes"
-                + " may be lost permanently. Pass the address of a running instance as --seeds.")
+                + " may be lost permanently. Pass --meeting-place, or the address of a running instance as --seeds.")
 final class AcceptLossCommand extends WaitingCommand {
 
     @Override

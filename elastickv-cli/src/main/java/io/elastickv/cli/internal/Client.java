@@ -50,6 +50,14 @@ public final class Client implements Callable<Integer> {
     private List<String> seeds = List.of();
 
     @Option(
+            names = "--meeting-place",
+            paramLabel = "PLACE",
+            scope = ScopeType.INHERIT,
+            description = "The cluster's meeting place: a directory, a JDBC URL or s3://BUCKET/PREFIX. Provides the"
+                    + " defaults of --seeds, --host and --secret.")
+    private @Nullable String meetingPlace;
+
+    @Option(
             names = "--timeout",
             paramLabel = "DURATION",
             scope = ScopeType.INHERIT,
@@ -71,6 +79,7 @@ public final class Client implements Callable<Integer> {
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
+    private final PlaceOptions place = new PlaceOptions();
     private final InputStream in;
     private final ToolSession session;
 
@@ -81,7 +90,20 @@ public final class Client implements Callable<Integer> {
     private Client(InputStream in, PrintStream out, PrintStream err) {
         this.in = in;
         session = new ToolSession(
-                () -> new ToolSession.Settings(seeds, timeout, host, security, engine.choice()), out, err);
+                () -> new ToolSession.Settings(seeds, timeout, host, security, engine.choice(meetingPlace != null)),
+                this::withMeetingPlace,
+                out,
+                err);
+    }
+
+    private ToolSession.Settings withMeetingPlace(ToolSession.Settings given) {
+        if (meetingPlace != null) {
+            return place.use(meetingPlace, given.engine().clusterName(), open -> PlaceContacts.complete(given, open));
+        }
+        if (place.isSet()) {
+            throw new IllegalArgumentException("--driver and --user need --meeting-place");
+        }
+        return given;
     }
 
     /**
@@ -109,7 +131,8 @@ public final class Client implements Callable<Integer> {
     static int run(String name, String[] args, InputStream in, PrintStream out, PrintStream err) {
         Client client = new Client(in, out, err);
         try (ToolSession session = client.session) {
-            CommandLine line = ClientCommands.commandLine(client, session).setCommandName(name);
+            CommandLine line =
+                    ClientCommands.commandLine(client, session, client.place).setCommandName(name);
             String[] expanded;
             try {
                 expanded = ProgramArguments.expand(line, args);

@@ -41,6 +41,11 @@ public final class ClientCommands {
 
     /** Returns a command line that has {@code root} as its top-level command and all client commands as subcommands. */
     public static CommandLine commandLine(Object root, ToolSession session) {
+        return commandLine(root, session, new PlaceOptions());
+    }
+
+    /** Returns such a command line, which stores the options for opening a meeting place in {@code place}. */
+    static CommandLine commandLine(Object root, ToolSession session, PlaceOptions place) {
         List<Subcommand> commands = List.of(
                 new Put(),
                 new Get(),
@@ -66,9 +71,9 @@ public final class ClientCommands {
                 new PlacementCommands.Replication(),
                 new BackupCommands.Export(),
                 new BackupCommands.Import(),
-                new SavedStateCommands.Listing(),
-                new SavedStateCommands.Verify(),
-                new SavedStateCommands.Export(),
+                new SavedStateCommands.Listing(place),
+                new SavedStateCommands.Verify(place),
+                new SavedStateCommands.Export(place),
                 new CopyRedisCommand(),
                 new ReplicaCommands.Add(),
                 new ReplicaCommands.Remove(),
@@ -80,7 +85,7 @@ public final class ClientCommands {
         commands.forEach(command -> command.addTo(line, session));
         JsonOption json = new JsonOption();
         Output output = session.output();
-        return CommandLines.prepare(line.addMixin("json", json))
+        return CommandLines.prepare(line.addMixin("place", place).addMixin("json", json))
                 .setExpandAtFiles(false)
                 .setTrimQuotes(false)
                 // Otherwise a value such as -hello would count as -h, and the tool would print its help and succeed.

@@ -15,7 +15,7 @@ final class EngineOptions {
             paramLabel = "built-in|jgroups-raft",
             scope = ScopeType.INHERIT,
             description = "The replication engine of the cluster. Default: jgroups-raft with --cluster-name or"
-                    + " --stack, and built-in otherwise")
+                    + " --stack, and built-in otherwise or with --meeting-place")
     private @Nullable Engine engine;
 
     @Option(
@@ -76,11 +76,19 @@ final class EngineOptions {
     /**
      * Checks the options against each other.
      *
+     * @param hasMeetingPlace whether the tool finds the cluster through a meeting place
      * @throws IllegalArgumentException if the options conflict
      */
-    Choice choice() {
+    Choice choice(boolean hasMeetingPlace) {
         if (channel != null && stack == null) {
             throw new IllegalArgumentException("--channel needs --stack with the channel's JGroups configuration");
+        }
+        if (hasMeetingPlace) {
+            if (engine == Engine.JGROUPS_RAFT || stack != null) {
+                throw new IllegalArgumentException(
+                        "--meeting-place applies only to the built-in engine: remove --engine and --stack");
+            }
+            return new Choice(Engine.BUILT_IN, clusterName, null, null);
         }
         if (clusterName == null && stack == null) {
             return Choice.of(engine == null ? Engine.BUILT_IN : engine);

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
 
-/** The arguments that name a meeting place. Messages omit the location, because a URL can contain a password. */
+/** The options for opening a meeting place. Messages omit the location, because a URL can contain a password. */
 final class PlaceOptions {
     private static final String PASSWORD_VARIABLE = "ELASTICKV_JDBC_PASSWORD";
     private static final int TIMEOUT_SECONDS = 15;
@@ -40,15 +40,10 @@ final class PlaceOptions {
         T apply(MeetingPlace place) throws IOException;
     }
 
-    @Parameters(
-            index = "0",
-            paramLabel = "PLACE",
-            description = "The meeting place: a directory, a JDBC URL or s3://BUCKET/PREFIX.")
-    private String location = "";
-
     @Option(
             names = "--driver",
             paramLabel = "PATH",
+            scope = ScopeType.INHERIT,
             description = "A jar, or a directory of jars, with the JDBC driver or with elastickv-s3 and its"
                     + " dependencies. May be repeated.")
     private List<Path> drivers = List.of();
@@ -56,15 +51,21 @@ final class PlaceOptions {
     @Option(
             names = "--user",
             paramLabel = "NAME",
-            description = "The database user. The password is the environment variable " + PASSWORD_VARIABLE + ".")
+            scope = ScopeType.INHERIT,
+            description = "The user of the meeting place's database. The password is" + " the environment variable "
+                    + PASSWORD_VARIABLE + ".")
     private @Nullable String user;
+
+    boolean isSet() {
+        return user != null || !drivers.isEmpty();
+    }
 
     /**
      * Opens the meeting place, runs the action, and closes the meeting place.
      *
      * @param clusterName the name of the cluster in a database, or null for the default
      */
-    <T> T use(@Nullable String clusterName, Action<T> action) {
+    <T> T use(String location, @Nullable String clusterName, Action<T> action) {
         boolean database = location.startsWith("jdbc:");
         if (!database && (user != null || clusterName != null)) {
             throw new IllegalArgumentException("--user and --cluster-name apply only to a JDBC URL");
@@ -74,11 +75,11 @@ final class PlaceOptions {
         try (URLClassLoader loader = new URLClassLoader(jars(), PlaceOptions.class.getClassLoader())) {
             thread.setContextClassLoader(loader); // The libraries find their plug-ins through this loader.
             if (database) {
-                return inDatabase(loader, clusterName, action);
+                return inDatabase(location, loader, clusterName, action);
             }
             return location.toLowerCase(Locale.ROOT).startsWith("s3:")
-                    ? inBucket(loader, action)
-                    : action.apply(directory());
+                    ? inBucket(location, loader, action)
+                    : action.apply(directory(location));
         } catch (IOException e) {
             throw new UncheckedIOException(e instanceof FileSystemException ? e.toString() : e.getMessage(), e);
         } catch (LinkageError | ServiceConfigurationError e) {
@@ -105,7 +106,7 @@ final class PlaceOptions {
         return urls.toArray(URL[]::new);
     }
 
-    private MeetingPlace directory() {
+    private static MeetingPlace directory(String location) {
         // The library would create a missing directory.
         if (location.contains("://")
                 || !Files.isDirectory(
@@ -117,8 +118,9 @@ final class PlaceOptions {
         return MeetingPlace.directory(Path.of(location));
     }
 
-    private <T> T inDatabase(ClassLoader loader, @Nullable String clusterName, Action<T> action) throws IOException {
-        try (Connection connection = connect(loader);
+    private <T> T inDatabase(String location, ClassLoader loader, @Nullable String clusterName, Action<T> action)
+            throws IOException {
+        try (Connection connection = connect(location, loader);
                 Statement statement = connection.createStatement()) {
             // The library would create missing tables.
             statement.setQueryTimeout(TIMEOUT_SECONDS);
@@ -135,7 +137,7 @@ final class PlaceOptions {
     }
 
     /** Asks the drivers directly, because {@code DriverManager} ignores the drivers of another class loader. */
-    private Connection connect(ClassLoader loader) throws SQLException {
+    private Connection connect(String location, ClassLoader loader) throws SQLException {
         Properties login = new Properties();
         Optional.ofNullable(user).ifPresent(name -> login.setProperty("user", name));
         Optional.ofNullable(System.getenv(PASSWORD_VARIABLE))
@@ -150,7 +152,7 @@ final class PlaceOptions {
         throw new IllegalArgumentException("no JDBC driver accepts the URL. Name the driver's jar with --driver");
     }
 
-    private <T> T inBucket(ClassLoader loader, Action<T> action) throws IOException {
+    private static <T> T inBucket(String location, ClassLoader loader, Action<T> action) throws IOException {
         try {
             URI uri = new URI(location);
             Class<?> type = loader.loadClass("io.elastickv.s3.S3MeetingPlace");

@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -15,16 +14,36 @@ import picocli.CommandLine.Parameters;
 final class SavedStateCommands {
     private SavedStateCommands() {}
 
+    /** A command whose first parameter is a meeting place. */
+    abstract static class PlaceCommand extends Subcommand {
+        private final PlaceOptions options;
+
+        @Parameters(
+                index = "0",
+                paramLabel = "PLACE",
+                description = "The meeting place: a directory, a JDBC URL or s3://BUCKET/PREFIX.")
+        private String location = "";
+
+        PlaceCommand(PlaceOptions options) {
+            this.options = options;
+        }
+
+        final <T> T inPlace(PlaceOptions.Action<T> action) {
+            return options.use(location, session().clusterName(), action);
+        }
+    }
+
     @Command(
             name = "saved",
             description = "Lists the states and the restorable periods in a meeting place. Needs no running cluster.")
-    static final class Listing extends Subcommand {
-        @Mixin
-        private PlaceOptions place = new PlaceOptions();
+    static final class Listing extends PlaceCommand {
+        Listing(PlaceOptions options) {
+            super(options);
+        }
 
         @Override
         public Integer call() {
-            return place.use(session().clusterName(), open -> {
+            return inPlace(open -> {
                 SavedStates saved = SavedStates.in(open);
                 return print(saved.list(), saved.periods());
             });
@@ -55,14 +74,15 @@ final class SavedStateCommands {
     @Command(
             name = "verify-saved",
             description = "Reads all data in a meeting place, and lists the damaged parts. Needs no running cluster.")
-    static final class Verify extends Subcommand {
-        @Mixin
-        private PlaceOptions place = new PlaceOptions();
+    static final class Verify extends PlaceCommand {
+        Verify(PlaceOptions options) {
+            super(options);
+        }
 
         @Override
         public Integer call() {
-            SavedStates.Verification result = place.use(
-                    session().clusterName(), open -> SavedStates.in(open).verify());
+            SavedStates.Verification result =
+                    inPlace(open -> SavedStates.in(open).verify());
             if (!result.isIntact()) {
                 output().result(result, result.problems().toArray());
                 return ExitCode.DAMAGED;
@@ -74,10 +94,7 @@ final class SavedStateCommands {
     @Command(
             name = "export-saved",
             description = "Writes a state from a meeting place to a new backup file. Needs no running cluster.")
-    static final class Export extends Subcommand {
-        @Mixin
-        private PlaceOptions place = new PlaceOptions();
-
+    static final class Export extends PlaceCommand {
         @Parameters(index = "1", paramLabel = "FILE")
         private Path file = Path.of("");
 
@@ -89,13 +106,15 @@ final class SavedStateCommands {
                         + " 2026-12-30T10:21:40+01:00. Default: the newest state")
         private @Nullable Instant time;
 
+        Export(PlaceOptions options) {
+            super(options);
+        }
+
         @Override
         public Integer call() {
-            BackupInfo info = place.use(
-                    session().clusterName(),
-                    open -> time == null
-                            ? SavedStates.in(open).exportTo(file)
-                            : SavedStates.in(open).exportTo(file, time));
+            BackupInfo info = inPlace(open -> time == null
+                    ? SavedStates.in(open).exportTo(file)
+                    : SavedStates.in(open).exportTo(file, time));
             return succeed(info, BackupCommands.describe(info));
         }
     }

@@ -49,6 +49,16 @@ public final class SecurityOptions {
         return chosen == null ? builder : builder.sharedSecret(chosen);
     }
 
+    /** Returns these options if the user has set any, and otherwise options with the given secret. */
+    SecurityOptions orSecret(String generated) {
+        if (isSet() || name != null) {
+            return this;
+        }
+        SecurityOptions options = new SecurityOptions();
+        options.secret = generated;
+        return options;
+    }
+
     /** Returns whether the command line or the environment asks for encryption. */
     boolean isSet() {
         return certificates != null || secret(System.getenv()) != null;

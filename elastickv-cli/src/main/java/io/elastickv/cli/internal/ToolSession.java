@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,7 @@ public final class ToolSession implements AutoCloseable {
             EngineOptions.Choice engine) {}
 
     private final Supplier<Settings> settings;
+    private final UnaryOperator<Settings> beforeJoining;
     private final Output output;
     private @Nullable ElastickvNode node;
     private @Nullable MemberStack stack;
@@ -49,7 +51,13 @@ public final class ToolSession implements AutoCloseable {
      * has been parsed.
      */
     public ToolSession(Supplier<Settings> settings, PrintStream out, PrintStream err) {
+        this(settings, UnaryOperator.identity(), out, err);
+    }
+
+    /** Creates a session that lets {@code beforeJoining} complete the settings when a command needs the cluster. */
+    ToolSession(Supplier<Settings> settings, UnaryOperator<Settings> beforeJoining, PrintStream out, PrintStream err) {
         this.settings = settings;
+        this.beforeJoining = beforeJoining;
         this.output = new Output(out, err);
     }
 
@@ -111,7 +119,7 @@ public final class ToolSession implements AutoCloseable {
     public ElastickvNode node() {
         ElastickvNode joined = node;
         if (joined == null) {
-            joined = join(settings.get());
+            joined = join(beforeJoining.apply(settings.get()));
             node = joined;
         }
         return joined;

@@ -6,10 +6,14 @@ import io.elastickv.embedded.internal.meeting.JdbcMeetingPlace;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Reads the meeting place for a node that is not running yet, or that stores no data. The methods block. */
 public final class RecordLookups {
+
+    /** The name of the cluster's record in the meeting place. */
+    public static final String RECORD_NAME = RecordStore.NAME;
 
     private static final long PATIENCE_NANOS = 30_000_000_000L;
     private static final long CHECK_NANOS = 5_000_000_000L;
@@ -48,6 +52,19 @@ public final class RecordLookups {
         return () -> records.read().members().stream()
                 .map(ClusterRecord.Instance::address)
                 .toList();
+    }
+
+    /** Returns the addresses in the text of a record, including those of instances that wait to enter the cluster. */
+    public static List<String> addressesIn(String record) throws IOException {
+        return ClusterRecord.parse(record).instances.values().stream()
+                .map(ClusterRecord.Instance::address)
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the generated secret in the text of a record. */
+    public static Optional<String> secretIn(String record) throws IOException {
+        return Optional.of(ClusterRecord.parse(record).secret).filter(secret -> !secret.isEmpty());
     }
 
     /**
