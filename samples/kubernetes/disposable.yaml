@@ -50,6 +50,9 @@ spec:
             - {name: ELASTICKV_DISPOSABLE, value: "true"}
             # To meet in a bucket, write s3://bucket/shop here, and add AWS_REGION and the AWS credentials.
             - {name: ELASTICKV_MEETINGPLACE, value: jdbc}
+            # Only pods that can read the meeting place may connect. Before you add this variable to a running cluster,
+            # read docs/operations/security.md.
+            - {name: ELASTICKV_GENERATESHAREDSECRET, value: "true"}
             # The loss of a machine or a zone then loses no write. "always" also covers all machines at once.
             - {name: ELASTICKV_WAITFORMEETINGPLACE, value: when-alone}
             - name: ELASTICKV_MACHINE

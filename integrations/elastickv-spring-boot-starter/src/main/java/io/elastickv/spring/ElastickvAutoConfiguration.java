@@ -38,6 +38,7 @@ import org.springframework.core.env.Environment;
  * <pre>
  * elastickv.disposable=true
  * elastickv.meeting-place=jdbc
+ * elastickv.generate-shared-secret=true
  * </pre>
  *
  * <p>The application's startup waits for the cluster only if the node is disposable or {@code elastickv.await-cluster}

@@ -33,8 +33,9 @@ import org.springframework.util.FileSystemUtils;
 final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLauncher.class);
     private static final String DEVELOPMENT_NAME = "dev";
-    private static final String HOW_TO_FORM_A_CLUSTER = "To form a cluster, set elastickv.disposable and"
-            + " elastickv.meeting-place. On instances that keep their disks, set elastickv.name,"
+    private static final String HOW_TO_FORM_A_CLUSTER = "To form a cluster, set elastickv.disposable,"
+            + " elastickv.meeting-place and elastickv.generate-shared-secret."
+            + " On instances that keep their disks, set elastickv.name,"
             + " elastickv.data-directory, elastickv.host and elastickv.seeds instead.";
 
     private final ElastickvProperties properties;

@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.h2.jdbcx.JdbcDataSource;
@@ -37,6 +38,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** Tests the properties for disposable instances, with H2 as the application's database. */
 @Timeout(180)
@@ -284,6 +286,20 @@ class DisposableIT {
                 .withPropertyValues(
                         "elastickv.name=n1", "elastickv.data-directory=" + directory, "elastickv." + property)
                 .run(context -> assertThat(context).getFailure().hasMessageContaining(setting));
+    }
+
+    @Test
+    void theVariableOfTheSampleManifestGeneratesASecret() {
+        SystemEnvironmentPropertySource variables = new SystemEnvironmentPropertySource(
+                "pod-systemEnvironment", Map.of("ELASTICKV_GENERATESHAREDSECRET", "true"));
+        inDatabase()
+                .withInitializer(
+                        context -> context.getEnvironment().getPropertySources().addFirst(variables))
+                .run(context -> {
+                    store(context).put(KEY, KEY);
+                    MeetingPlace place = MeetingPlace.jdbc(context.getBean(DataSource.class));
+                    assertThat(place.read("cluster").orElseThrow().text()).containsPattern("secret=\\w{16}");
+                });
     }
 
     @Test
