@@ -37,7 +37,7 @@ final class PlaceContacts {
         for (String seed : seeds) {
             PeerAddress member = PeerAddress.parse(seed);
             try (DatagramSocket socket = new DatagramSocket(null)) {
-                socket.connect(new InetSocketAddress(member.host(), member.port()));
+                socket.connect(new InetSocketAddress(InetAddress.getAllByName(member.host())[0], member.port()));
                 InetAddress local = socket.getLocalAddress();
                 if (!local.isAnyLocalAddress()) {
                     return local.getHostAddress();

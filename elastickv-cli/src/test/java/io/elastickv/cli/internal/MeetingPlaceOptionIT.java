@@ -20,6 +20,7 @@ import io.elastickv.embedded.meeting.ChildJvm;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -104,7 +105,7 @@ final class MeetingPlaceOptionIT {
     @Test
     void aBucketIsAskedOnlyForTheRecord() throws Exception {
         List<String> requests = new CopyOnWriteArrayList<>();
-        HttpServer bucket = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer bucket = HttpServer.create(new InetSocketAddress(InetAddress.getAllByName("127.0.0.1")[0], 0), 0);
         bucket.start();
         try (DisposableCluster cluster = new DisposableCluster(directory, MeetingPlaceOptionIT::secured)) {
             cluster.startReady(1).get(0).store().put(KEY, VALUE);

@@ -67,10 +67,10 @@ final class TransportWarnings {
         }
         return transport instanceof TCP && mayUseTls(transport)
                 ? Optional.empty()
-                : Optional.of(
-                        "the JGroups stack listens on " + address.getHostAddress()
-                                + " without authentication, so anyone who reaches its port can read and change all data."
-                                + " Configure TLS with client certificates, SYM_ENCRYPT, or ASYM_ENCRYPT with SSL_KEY_EXCHANGE");
+                : Optional.of("the JGroups stack listens on " + address.getHostAddress()
+                        + " without authentication, so anyone who reaches its port can read and change"
+                        + " all data. Configure TLS with client certificates, SYM_ENCRYPT, or"
+                        + " ASYM_ENCRYPT with SSL_KEY_EXCHANGE");
     }
 
     private static boolean mayUseTls(TP transport) {

@@ -15,7 +15,8 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -76,7 +77,8 @@ public record NodeConfig(
                 return Optional.empty();
             }
             return Optional.of("the node listens on " + bindAddress.host() + " without authentication, so anyone who"
-                    + " reaches its port can read and change all data, including objects that the application deserializes. "
+                    + " reaches its port can read and change all data, including objects that the application"
+                    + " deserializes. "
                     + (tls != null
                             ? "Remove allowPlainText once all nodes use TLS"
                             : "Give all nodes sharedSecret, tls or, with a meeting place, generateSharedSecret"
@@ -85,8 +87,11 @@ public record NodeConfig(
         }
 
         private boolean listensOnLoopback() {
-            InetSocketAddress resolved = new InetSocketAddress(bindAddress.host(), 0);
-            return !resolved.isUnresolved() && resolved.getAddress().isLoopbackAddress();
+            try {
+                return Stream.of(InetAddress.getAllByName(bindAddress.host())).allMatch(InetAddress::isLoopbackAddress);
+            } catch (UnknownHostException e) {
+                return false;
+            }
         }
     }
 
