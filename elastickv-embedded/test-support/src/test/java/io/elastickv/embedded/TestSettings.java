@@ -1,6 +1,7 @@
 package io.elastickv.embedded;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import java.util.function.LongSupplier;
 
@@ -18,5 +19,9 @@ public final class TestSettings {
 
     public static Elastickv driving(Elastickv builder, NodeConfig.Driving settings) {
         return builder.driving(settings);
+    }
+
+    public static Elastickv environment(Elastickv builder, NodeEnvironment environment) {
+        return builder.environment(environment);
     }
 }

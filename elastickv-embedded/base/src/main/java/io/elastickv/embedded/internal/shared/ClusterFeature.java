@@ -147,6 +147,9 @@ public enum ClusterFeature {
     /** Slow nodes give up their leaderships, which an older planner would give back. */
     SLOW_NODES(6),
 
+    /** Leaders tell other nodes what delays their requests. */
+    WAIT_CAUSES(6),
+
     /** Idle nodes ping only their neighbors, and send an unchanged status in turns. */
     RESTING_LINKS(6),
 

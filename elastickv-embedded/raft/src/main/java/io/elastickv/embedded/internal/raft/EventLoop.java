@@ -402,7 +402,9 @@ public final class EventLoop implements Executor, AutoCloseable {
                 boolean starved = starvation.isStarved(before, waits.totalNanos());
                 waits.begin(before);
                 try {
-                    log.commitHere(starved);
+                    if (log.commitHere(starved)) {
+                        delays.blockedBySync(before, nanos.getAsLong());
+                    }
                 } finally {
                     waits.end();
                 }

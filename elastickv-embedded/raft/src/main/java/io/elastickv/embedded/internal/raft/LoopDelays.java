@@ -1,7 +1,15 @@
 package io.elastickv.embedded.internal.raft;
 
+import org.jspecify.annotations.Nullable;
+
 /** Measures how long an event loop's work waits for the loop and for the disk. Thread-safe. */
 public final class LoopDelays {
+    private static final long LONG_SYNC_NANOS = 50_000_000L;
+
+    /** A period in which the event loop itself has synced the log. */
+    public record BlockingSync(long startNanos, long endNanos) {}
+
+    private volatile @Nullable BlockingSync lastLongSync;
     private double stallArea;
     private long syncNanos;
     private long syncs;
@@ -31,5 +39,16 @@ public final class LoopDelays {
         syncNanos = 0;
         syncs = 0;
         return mean;
+    }
+
+    void blockedBySync(long startNanos, long endNanos) {
+        if (endNanos - startNanos >= LONG_SYNC_NANOS) {
+            lastLongSync = new BlockingSync(startNanos, endNanos);
+        }
+    }
+
+    /** Returns the last sync that has blocked the event loop noticeably, or null. */
+    public @Nullable BlockingSync lastLongSync() {
+        return lastLongSync;
     }
 }

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,5 +93,14 @@ public interface Replica {
      */
     default boolean mayTrailFollower() {
         return false;
+    }
+
+    /** Returns what keeps this leader from applying its entries up to {@code index}, or null if nothing does. */
+    default @Nullable WaitCause waitCause(long index) {
+        ReplicaStatus status = status();
+        if (status.commitIndex() >= index) {
+            return null;
+        }
+        return status.committedConfiguration().voters().size() == 1 ? WaitCause.DISK : WaitCause.REPLICAS;
     }
 }

@@ -20,6 +20,7 @@ import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
@@ -247,6 +248,21 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     @Override
     public long clockAheadMillis() {
         return clock.aheadMillis();
+    }
+
+    @Override
+    public @Nullable WaitCause waitCause(long index) {
+        long committed = core.commitIndex();
+        if (log.isStalled() || (applying.index() < index && applying.isWaitingForDisk())) {
+            return WaitCause.DISK;
+        } else if (committed >= index) {
+            return null;
+        } else if (core.withheldCommits().storedIndex() > committed) {
+            return shipping.withholdsNextEntry() ? WaitCause.MEETING_PLACE : WaitCause.LEASE_HOLDER;
+        } else if (core.leases().awaitsEarlierTerm()) {
+            return WaitCause.LEASE_HOLDER;
+        }
+        return log.lastIndex() <= committed ? WaitCause.DISK : WaitCause.REPLICAS;
     }
 
     // ---- requests from callers

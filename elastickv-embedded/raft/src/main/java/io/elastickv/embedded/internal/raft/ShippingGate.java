@@ -118,6 +118,11 @@ public final class ShippingGate {
         return limit;
     }
 
+    /** Returns whether this gate keeps the leader from committing any of the stored entries. */
+    boolean withholdsNextEntry() {
+        return limit(commits.storedIndex()) <= core.commitIndex();
+    }
+
     private boolean waits() {
         WaitMode mode = policy.mode();
         boolean waits =

@@ -7,18 +7,18 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Real files whose syncs block while the gate is shut, and fail after {@link #breakDown}. */
-final class GatedFiles implements NodeFiles {
+public final class GatedFiles implements NodeFiles {
 
     private final NodeFiles files = NodeFiles.system();
     private boolean shut;
     private boolean broken;
     private boolean waiting;
 
-    synchronized void shut() {
+    public synchronized void shut() {
         shut = true;
     }
 
-    synchronized void open() {
+    public synchronized void open() {
         shut = false;
         notifyAll();
     }

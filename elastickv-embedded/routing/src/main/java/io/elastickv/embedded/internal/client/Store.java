@@ -30,6 +30,8 @@ import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Scheduler;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.SlowCalls;
+import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.time.Duration;
 import java.util.Collection;
@@ -132,6 +134,10 @@ public final class Store {
 
     public FenceDeadlines fenceDeadlines() {
         return router.fenceDeadlines();
+    }
+
+    public SlowCalls slowCalls() {
+        return router.slowCalls();
     }
 
     public FullNodes fullNodes() {
@@ -405,11 +411,12 @@ public final class Store {
                             + " time spent in your function or transaction body; use withTimeout to allow more time"));
         }
         CompletableFuture<T> future = new CompletableFuture<>();
+        CallWait wait = CallWait.current();
         long nowNanos = nanoTime();
         call.start(requests.continuing(nowNanos), nowNanos + timeoutNanos, new Completion<>() {
             @Override
             public void success(T result) {
-                callback(() -> future.complete(result));
+                callback(CallWait.within(wait, () -> future.complete(result)));
             }
 
             @Override

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,6 +90,7 @@ final class AnswerHandler {
         operation.attemptsHere = 0;
         client.served(operation);
         operation.ticket = ticket;
+        operation.ownCause = WaitCause.LOCK;
         failures.note(operation, Status.WAITING, client.lastAsked());
         if (ticket == WaitTerms.NO_TICKET) {
             // The operation is still blocked, and the leader has dropped it from the wait queue because its deadline is

@@ -66,6 +66,10 @@ final class DiskWrites {
                 }));
     }
 
+    boolean anyWaits() {
+        return !waiting.isEmpty() || !wide.isEmpty();
+    }
+
     private static boolean isWide(Footprint footprint) {
         return footprint.wholeShard() || !footprint.ranges().isEmpty();
     }

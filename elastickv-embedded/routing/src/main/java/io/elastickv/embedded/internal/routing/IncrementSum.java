@@ -13,7 +13,9 @@ import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.routing.ShardOperation.Write;
+import io.elastickv.embedded.internal.shared.CallWait;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -91,13 +93,17 @@ final class IncrementSum implements Completion<CommandResult> {
 
     /** Returns the operation to send, which has the earliest of the deadlines. */
     Write toWrite() {
+        List<CallWait> observers = new ArrayList<>();
         Write urgent = parts.get(0);
         for (Write part : parts) {
+            part.observers.forEach(observers::add);
             urgent = part.deadlineNanos - urgent.deadlineNanos < 0 ? part : urgent;
         }
         Write write = new Write(urgent.slot, command(), urgent.startNanos, urgent.deadlineNanos, this);
         write.callStartNanos = urgent.callStartNanos;
         write.patient = urgent.patient;
+        write.expectsPromptAnswer = true;
+        write.observers = observers;
         write.leadersQueue = urgent.leadersQueue;
         write.followersCommit = urgent.followersCommit;
         write.reservedBytes = Math.max(0, urgent.admittedBytes);

@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ final class PendingOperations {
 
     private final EventLoop loop;
     private final EventLoop.Ticker ticker;
+    private final Consumer<ShardOperation> overdue;
 
     // The operations form an intrusive list, because a set would allocate and compute an identity hash for each of
     // them.
@@ -34,8 +37,12 @@ final class PendingOperations {
 
     private long alarmNanos = Long.MAX_VALUE;
 
-    /** Creates an empty list. The event loop calls {@code ticker} whenever an operation may be due. */
-    PendingOperations(EventLoop loop, EventLoop.Ticker ticker) {
+    /**
+     * Creates an empty list. The event loop calls {@code ticker} whenever an operation may be due. {@link #due} passes
+     * the operations that are about to become slow to {@code overdue}.
+     */
+    PendingOperations(EventLoop loop, EventLoop.Ticker ticker, Consumer<ShardOperation> overdue) {
+        this.overdue = overdue;
         this.loop = loop;
         this.ticker = ticker;
     }
@@ -122,6 +129,11 @@ final class PendingOperations {
         searchedNanos = nowNanos;
         List<ShardOperation> due = null;
         for (ShardOperation operation = first; operation != null; operation = operation.next) {
+            if (nowNanos - operation.startNanos >= SlowCalls.OVERDUE_NANOS
+                    && operation.expectsPromptAnswer
+                    && operation.ownCause == WaitCause.OTHER) {
+                overdue.accept(operation);
+            }
             boolean retries = operation.retryAtNanos != Long.MIN_VALUE;
             if (nowNanos - operation.deadlineNanos >= 0
                     || (operation.attemptPending && nowNanos - operation.attemptDeadlineNanos >= 0)

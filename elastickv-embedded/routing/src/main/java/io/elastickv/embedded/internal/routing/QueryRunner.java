@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -31,6 +32,7 @@ final class QueryRunner {
     private final Replica group;
     private final ShardStateMachine stateMachine;
     private final Executor readers;
+    private final AtomicInteger inBackground = new AtomicInteger();
     private final OncePerInterval queryWarnings = new OncePerInterval(Duration.ofMinutes(1));
 
     QueryRunner(Replica group, ShardStateMachine stateMachine, Executor readers) {
@@ -66,9 +68,20 @@ final class QueryRunner {
         return () -> AwaitedReads.call(awaited, work);
     }
 
+    boolean anyRunsInBackground() {
+        return inBackground.get() > 0;
+    }
+
     private void answerOn(Executor executor, Supplier<QueryResult> work, QueryReply reply) {
         try {
-            executor.execute(() -> answer(work, reply));
+            executor.execute(() -> {
+                inBackground.incrementAndGet();
+                try {
+                    answer(work, reply);
+                } finally {
+                    inBackground.decrementAndGet();
+                }
+            });
         } catch (RejectedExecutionException e) {
             LOG.debug("rejected a query because the node is closing", e);
             reply.refused(ProposalCallback.Refusal.FAILED, null);

@@ -11,8 +11,10 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.servicestate.Footprint;
+import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,7 @@ public final class Requests {
     private final boolean evenIfFull;
     private final boolean evenIfHeld;
     private final long callStartNanos;
+    private final @Nullable CallWait wait;
 
     /**
      * Creates an instance for one kind of caller.
@@ -39,40 +42,51 @@ public final class Requests {
      * @param patient whether the requests wait for admission capacity instead of being rejected
      */
     public Requests(Router router, boolean patient) {
-        this(router, patient, false, false, NEW_CALL);
+        this(router, patient, false, false, NEW_CALL, null);
     }
 
-    private Requests(Router router, boolean patient, boolean evenIfFull, boolean evenIfHeld, long callStartNanos) {
+    private Requests(
+            Router router,
+            boolean patient,
+            boolean evenIfFull,
+            boolean evenIfHeld,
+            long callStartNanos,
+            @Nullable CallWait wait) {
         this.router = router;
         this.patient = patient;
         this.evenIfFull = evenIfFull;
         this.evenIfHeld = evenIfHeld;
         this.callStartNanos = callStartNanos;
+        this.wait = wait;
     }
 
     /** Returns an instance that also sends writes to shards that have a replica on a node whose memory is full. */
     public Requests evenIfFull() {
-        return new Requests(router, patient, true, evenIfHeld, callStartNanos);
+        return new Requests(router, patient, true, evenIfHeld, callStartNanos, wait);
     }
 
     /** Returns an instance whose requests pass {@link Router#hold}. The router must already be open. */
     public Requests evenIfHeld() {
-        return new Requests(router, patient, evenIfFull, true, callStartNanos);
+        return new Requests(router, patient, evenIfFull, true, callStartNanos, wait);
     }
 
     /** Returns an instance whose requests wait for admission capacity, and are refused if a node is full. */
     public Requests patient() {
-        return new Requests(router, true, false, evenIfHeld, callStartNanos);
+        return new Requests(router, true, false, evenIfHeld, callStartNanos, wait);
     }
 
     /** Returns an instance for the later steps of a call. A start that this instance already knows is kept. */
     public Requests continuing(long startNanos) {
-        return callStartNanos == NEW_CALL ? new Requests(router, patient, evenIfFull, evenIfHeld, startNanos) : this;
+        return callStartNanos == NEW_CALL
+                ? new Requests(router, patient, evenIfFull, evenIfHeld, startNanos, CallWait.current())
+                : this;
     }
 
     /** Returns an instance whose requests begin new calls. */
     public Requests forNewCalls() {
-        return callStartNanos == NEW_CALL ? this : new Requests(router, patient, evenIfFull, evenIfHeld, NEW_CALL);
+        return callStartNanos == NEW_CALL
+                ? this
+                : new Requests(router, patient, evenIfFull, evenIfHeld, NEW_CALL, null);
     }
 
     /** See {@link Router#whenOpen}. */
@@ -297,6 +311,11 @@ public final class Requests {
 
     private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
         describeCall(operation);
+        operation.expectsPromptAnswer =
+                !(operation instanceof ShardOperation.Read read && read.query.execution() == Execution.LONG_POLL);
+        if (wait != null) {
+            operation.observers = List.of(wait);
+        }
         operation.leadersQueue = router.isActive(ClusterFeature.WAIT_QUEUES);
         router.submit(client, operation, bytes);
     }

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -65,6 +66,7 @@ public final class Router implements Routes {
     private final UpgradeDelay upgradeDelay;
 
     private final RouterServer server;
+    private final SlowCalls slowCalls;
     private final List<Consumer<RouteTable>> listeners = new CopyOnWriteArrayList<>();
 
     // The next four fields are guarded by the lock.
@@ -113,6 +115,7 @@ public final class Router implements Routes {
         this.upgradeDelay = new UpgradeDelay(self, rpc, scheduler::nanoTime);
         this.versions = new VersionGate(self, maxOperations, scheduler, upgradeDelay);
         this.jitter = jitter;
+        this.slowCalls = new SlowCalls(self, this, scheduler::nanoTime, () -> isActive(ClusterFeature.WAIT_CAUSES));
         this.scheduler = scheduler;
         this.outcomes = new CallOutcomes(scheduler::nanoTime);
         this.admission = new Admission(maxOperations, maxBytes);
@@ -159,6 +162,11 @@ public final class Router implements Routes {
 
     public LeasedReads leasedReads() {
         return leasedReads;
+    }
+
+    @Override
+    public SlowCalls slowCalls() {
+        return slowCalls;
     }
 
     public ServiceGate gate() {
@@ -435,7 +443,15 @@ public final class Router implements Routes {
         if (refusal == null && table != null && !held) {
             start.run();
         } else {
-            waiting.enter(deadlineNanos, completion, start);
+            SlowCalls.Measurement call = slowCalls.begin("a call during the node's start", SlowCalls.ANY_SLOT);
+            Completion<Boolean> failed = Completion.of(unused -> {}, failure -> {
+                call.end(WaitCause.LEADER);
+                completion.failure(failure);
+            });
+            waiting.enter(deadlineNanos, failed, () -> {
+                call.end(WaitCause.LEADER);
+                start.run();
+            });
         }
     }
 

@@ -65,6 +65,10 @@ final class RouterServer {
         }
         rpc.register(RpcMethods.WRITE, this::write);
         rpc.register(RpcMethods.READ, this::read);
+        rpc.register(
+                RpcMethods.WAIT_CAUSE,
+                (from, payload, responder) -> WaitProbe.serve(
+                        payload.remaining() < Integer.BYTES ? null : router.client(payload.getInt()), responder));
     }
 
     private void write(String from, ByteBuffer payload, Responder responder) {

@@ -26,6 +26,9 @@ public interface Routes {
      */
     void isStale(int slot);
 
+    /** Returns the receiver of the operations that were slow. */
+    SlowCalls slowCalls();
+
     /** Returns the reason why this node cannot serve at present, for the message of a timeout. */
     default Optional<String> obstacle() {
         return Optional.empty();

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceGate {
 
     private volatile BooleanSupplier condition = () -> true;
+    private volatile boolean closed;
     private volatile @Nullable Runnable startupWait;
     private volatile Supplier<Optional<String>> obstacle = Optional::empty;
 
@@ -35,7 +37,13 @@ public final class ServiceGate {
 
     /** Closes the gate. */
     public void close() {
+        closed = true;
         condition = () -> false;
+    }
+
+    /** Returns what a request that this gate has refused must wait for. */
+    WaitCause waitCause() {
+        return closed ? WaitCause.LEADER : WaitCause.MEETING_PLACE;
     }
 
     public boolean isOpen() {

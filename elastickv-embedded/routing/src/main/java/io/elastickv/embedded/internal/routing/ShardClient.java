@@ -55,6 +55,7 @@ public final class ShardClient implements EventLoop.Ticker {
     private final Increments increments;
     private final ClientSession session;
     private final RoutingFailures failures;
+    private final WaitProbe probe;
     private long leaderTerm;
     private boolean retired;
     private boolean closed;
@@ -79,7 +80,8 @@ public final class ShardClient implements EventLoop.Ticker {
         this.failures = new RoutingFailures(self, route, routes);
         this.attempts = new Attempts(
                 self, route, loop, rpc, routes, new AnswerHandler(this, failures, jitter), admission, local);
-        this.pending = new PendingOperations(loop, this);
+        this.probe = new WaitProbe(self, this, rpc, routes.slowCalls());
+        this.pending = new PendingOperations(loop, this, probe::overdue);
         this.window = new SendWindow(loop, admission, this::attempt);
         this.readRetries = new RetryBudget(loop.nowNanos());
         this.writeRetries = new RetryBudget(loop.nowNanos());
@@ -89,6 +91,10 @@ public final class ShardClient implements EventLoop.Ticker {
 
     EventLoop loop() {
         return loop;
+    }
+
+    WaitProbe probe() {
+        return probe;
     }
 
     ShardRoute route() {
@@ -384,6 +390,7 @@ public final class ShardClient implements EventLoop.Ticker {
         admission.release(operation);
         pending.remove(operation);
         window.ended(operation);
+        probe.ended(operation);
         if (operation instanceof ShardOperation.Write write) {
             session.ended(write);
         }

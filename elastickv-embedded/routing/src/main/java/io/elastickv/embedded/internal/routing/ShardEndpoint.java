@@ -7,16 +7,20 @@ import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.LoopDelays;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * documented otherwise, the methods must be called on the group's event loop.
  */
 public final class ShardEndpoint {
+
+    /** An entry that is still pending after this time shows what delays the shard. */
+    private static final long OBSERVATION_NANOS = 30_000_000L;
 
     /** Receives the outcome of a query exactly once, on any thread. The methods must not block. */
     public interface QueryReply {
@@ -164,6 +171,36 @@ public final class ShardEndpoint {
         } else {
             reads.start(query, mayUseLease, terms, reply);
         }
+    }
+
+    /** Finds out what delays the requests at this replica, which the caller takes for the leader. */
+    void findWaitCause(Consumer<WaitCause> reply) {
+        EventLoop loop = group.loop();
+        LoopDelays.BlockingSync sync = loop.delays().lastLongSync();
+        if (sync != null && loop.nowNanos() - sync.endNanos() < OBSERVATION_NANOS) {
+            reply.accept(WaitCause.DISK);
+        } else {
+            long index = group.status().lastIndex();
+            loop.tickAt(now -> reply.accept(waitCause(index)), loop.nowNanos() + OBSERVATION_NANOS);
+        }
+    }
+
+    private WaitCause waitCause(long index) {
+        if (!group.serves() || group.status().role() != Role.LEADER) {
+            return WaitCause.LEADER;
+        }
+        if (!gate.isOpen()) {
+            return gate.waitCause();
+        }
+        WaitCause ofLog = group.waitCause(index);
+        if (ofLog != null) {
+            return ofLog;
+        }
+        DiskAccess disk = stateMachine.store().disk();
+        if (disk != null && (disk.isCongested() || diskWrites.anyWaits() || runner.anyRunsInBackground())) {
+            return WaitCause.DISK;
+        }
+        return queue.waiting() > 0 ? WaitCause.LOCK : WaitCause.OTHER;
     }
 
     /** Returns the reads that need no event loop. Thread-safe. */

@@ -6,6 +6,9 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.shared.CallWait;
+import io.elastickv.embedded.internal.shared.WaitCause;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +102,15 @@ abstract class ShardOperation {
     @Nullable
     Latencies latencies;
 
+    /** Whether the operation is reported if it is slow. Long polls and the node's own commands are not. */
+    boolean expectsPromptAnswer;
+
+    /** What this operation is known to wait for, regardless of the shard's other operations. */
+    WaitCause ownCause = WaitCause.OTHER;
+
+    /** The observed calls that wait for this operation. A sum of increments can have several. */
+    List<CallWait> observers = List.of();
+
     public ShardOperation(int slot, long startNanos, long deadlineNanos) {
         this.slot = slot;
         this.startNanos = startNanos;
@@ -136,6 +148,10 @@ abstract class ShardOperation {
             awaited.end();
             awaited = null;
         }
+    }
+
+    final void waited(WaitCause cause, long nanos) {
+        observers.forEach(wait -> wait.add(cause, nanos));
     }
 
     public abstract void fail(ElastickvException failure);

@@ -140,6 +140,11 @@ public final class ClientFixture implements AutoCloseable {
                 admission,
                 new Routes() {
                     @Override
+                    public SlowCalls slowCalls() {
+                        return new SlowCalls("client", this, System::nanoTime, () -> false);
+                    }
+
+                    @Override
                     public @Nullable RouteTable table() {
                         return null;
                     }

@@ -9,7 +9,9 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.routing.SlowCalls;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.transaction.CallId;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -51,6 +53,7 @@ final class RoutedCall {
     private final int slot;
     private final long beganNanos;
     private final long deadlineNanos;
+    private final SlowCalls.Measurement measurement;
 
     // A call may be sent several times. Only the latest attempt changes these fields, and the steps of that attempt
     // never run concurrently.
@@ -80,6 +83,7 @@ final class RoutedCall {
         this.slot = node.routes.slotFor(request);
         this.beganNanos = store.nanoTime();
         this.deadlineNanos = deadlineNanos;
+        this.measurement = store.slowCalls().begin("a function call", slot);
     }
 
     /** @param failed the node on which the previous copy failed, or null */
@@ -144,7 +148,7 @@ final class RoutedCall {
         int copy = latestCopy.get();
         FunctionRequest sent = nextCopy(store.isActive(ClusterFeature.CALL_IDS));
         if (sent.id() != null) {
-            watchLeader(copy, target);
+            watchLeader(copy, target, SlowCalls.OVERDUE_NANOS);
         }
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         sentCopies.add(ended);
@@ -168,14 +172,15 @@ final class RoutedCall {
      * Monitors the node {@code target} to which the call was sent. If that node loses its leadership or becomes
      * unreachable, the call is sent again without waiting for the timeout.
      */
-    private void watchLeader(int copy, String target) {
-        cancelTimer = store.after(LEADER_CHECK_NANOS, () -> {
+    private void watchLeader(int copy, String target, long delayNanos) {
+        cancelTimer = store.after(delayNanos, () -> {
             if (result.isDone() || latestCopy.get() != copy || !mayRepeat()) {
                 return;
             }
             String leader = node.routes.leaderOf(slot);
             if ((leader == null || leader.equals(target)) && node.peers.reaches(target)) {
-                watchLeader(copy, target);
+                measurement.overdue();
+                watchLeader(copy, target, LEADER_CHECK_NANOS);
             } else {
                 retryOrFail(copy, target, noAnswer(target));
             }
@@ -227,6 +232,7 @@ final class RoutedCall {
     }
 
     private void finish(FunctionAnswer answer) {
+        measurement.end(latestCopy.get() > 1 || inDoubt ? WaitCause.LEADER : WaitCause.OTHER);
         cancelTimer.run();
         if (answer.contended()) {
             node.routes.noteContention(request.name());

@@ -32,6 +32,7 @@ final class Acquisition {
     private Runnable cancelTimer = () -> {};
     private boolean hasQueued;
     private boolean stopped;
+    private volatile boolean foundHolder;
 
     private Acquisition(Tickets tickets, Wanted wanted, long waitNanos) {
         this.tickets = tickets;
@@ -50,6 +51,11 @@ final class Acquisition {
     /** Leaves the queue, or releases the permits if they have been granted. */
     void cancel() {
         store.callback(this::giveUp);
+    }
+
+    /** Returns whether the request had to wait behind another holder. May be called from any thread. */
+    boolean foundHolder() {
+        return foundHolder;
     }
 
     private void begin() {
@@ -106,6 +112,9 @@ final class Acquisition {
                     Duration.ofMillis(100)));
         } else {
             hasQueued = true;
+            if (answer == Ticket.WAITING) {
+                foundHolder = true;
+            }
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
                 // Even a caller that does not want to wait can be queued for a lock that was just released. The
                 // previous holder may still be committing a transaction that requires the lock, and the shard grants

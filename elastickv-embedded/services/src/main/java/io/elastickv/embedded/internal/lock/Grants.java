@@ -9,7 +9,9 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.routing.SlowCalls;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -59,8 +61,13 @@ record Grants(Store store, Tickets tickets, LockWaits waits) {
     }
 
     private CompletableFuture<Optional<Permit>> grantOf(Acquisition acquisition, Wanted wanted) {
-        return acquisition.result.thenApply(granted ->
-                granted.map(claim -> new Permit(this, claim, wanted, new Fence(wanted.name(), claim.token()))));
+        SlowCalls.Measurement call = store.slowCalls().begin("an acquisition", wanted.slot());
+        return acquisition
+                .result
+                .whenComplete(
+                        (granted, failure) -> call.end(acquisition.foundHolder() ? WaitCause.LOCK : WaitCause.OTHER))
+                .thenApply(granted ->
+                        granted.map(claim -> new Permit(this, claim, wanted, new Fence(wanted.name(), claim.token()))));
     }
 
     CompletableFuture<EphemeralEntry> putEphemeralAsync(Bytes key, Bytes value, Duration lease) {

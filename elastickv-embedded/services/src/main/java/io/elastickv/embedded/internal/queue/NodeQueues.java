@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.queue.state.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.queue.state.Receipt;
 import io.elastickv.embedded.internal.queue.state.StoredQueue;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.SlowCalls;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -135,7 +136,7 @@ public final class NodeQueues {
         CompletableFuture<Long> released =
                 pending.result().whenComplete((id, failure) -> pendingBytes.addAndGet(-bytes));
         // An interrupted caller cancels the returned future, which must not prevent the release of the bytes.
-        return released.copy();
+        return store.slowCalls().begin("an enqueue", SlowCalls.ANY_SLOT).endWith(released);
     }
 
     /** @param blocking whether a thread waits for the result */

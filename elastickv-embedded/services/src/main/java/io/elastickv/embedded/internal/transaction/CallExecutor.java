@@ -280,6 +280,9 @@ public final class CallExecutor {
             return () -> startBatch(queue);
         }
         BatchTrigger gathering = queue.gathering;
+        if (gathering == null) {
+            call.contended = true;
+        }
         return gathering != null && gathering.countArrival() ? gathering::fire : () -> {};
     }
 

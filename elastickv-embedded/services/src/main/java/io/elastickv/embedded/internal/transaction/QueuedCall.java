@@ -4,10 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Fence;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.SlowCalls;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -77,6 +80,10 @@ final class QueuedCall<T extends @Nullable Object> {
 
     private final Function<DraftTransaction, T> body;
     private volatile @Nullable Run<T> lastRun;
+    private final SlowCalls.Measurement measurement;
+
+    /** Whether the call was queued behind other calls for its keys, or had a conflict. */
+    volatile boolean contended;
 
     @GuardedBy("this")
     private boolean committing;
@@ -109,6 +116,8 @@ final class QueuedCall<T extends @Nullable Object> {
         this.blocking = blocking;
         this.deadlineNanos = store.deadlineNanos();
         this.timeoutNanos = store.timeout().toNanos();
+        this.measurement = store.slowCalls()
+                .begin("a transaction", keys.size() == 1 ? KeySlot.of(keys.get(0)) : SlowCalls.ANY_SLOT);
     }
 
     long startNanos() {
@@ -141,6 +150,9 @@ final class QueuedCall<T extends @Nullable Object> {
      * {@link #confirm}.
      */
     void run(TransactionAttempt attempt) {
+        if (lastRun != null) {
+            contended = true;
+        }
         DraftTransaction transaction =
                 new DraftTransaction(attempt, new CallSize(keysOfCaller, internal), deadlineNanos, hasLearnedKeys());
         CompletableFuture<T> outcome = new CompletableFuture<>();
@@ -171,6 +183,7 @@ final class QueuedCall<T extends @Nullable Object> {
     void confirm(Store store) {
         Run<T> run = Objects.requireNonNull(lastRun);
         confirmed = run.outcome;
+        reportIfSlow();
         Runnable deliver = () -> Futures.consume(run.outcome, answer::complete, this::fail);
         Futures.consume(run.transaction.maps.afterCommit(store), done -> deliver.run(), failure -> deliver.run());
     }
@@ -192,7 +205,14 @@ final class QueuedCall<T extends @Nullable Object> {
         return Objects.requireNonNull(lastRun).transaction.fences();
     }
 
+    private void reportIfSlow() {
+        if (!answer.isDone()) {
+            measurement.end(contended ? WaitCause.LOCK : WaitCause.OTHER);
+        }
+    }
+
     void fail(Throwable failure) {
+        reportIfSlow();
         answer.completeExceptionally(failure);
     }
 

@@ -51,6 +51,11 @@ public final class CoreLeases {
         }
     }
 
+    /** Returns whether a grant of an earlier term keeps this member from committing. */
+    public boolean awaitsEarlierTerm() {
+        return s.grants.blocksTerm();
+    }
+
     /** Returns the lease to its grantors. */
     public void giveUp() {
         s.holder.giveUp();

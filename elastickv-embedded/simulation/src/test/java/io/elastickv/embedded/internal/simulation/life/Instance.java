@@ -447,6 +447,7 @@ final class Instance extends SimulatedProcess {
         if (method == RpcMethods.MEMBER) {
             life.messages.aboutMembers.merge(this, 1, Integer::sum);
         }
+        life.messages.waitProbes += method == RpcMethods.WAIT_CAUSE ? 1 : 0;
         life.messages.indexQueries += method == RpcMethods.INDEX_QUERY ? 1 : 0;
         life.messages.aboutLeases += method == RpcMethods.NODE_LEASE ? 1 : 0;
         if (method == RpcMethods.LOG_SURVEY && life.chance(20)) {

@@ -17,6 +17,8 @@ final class Messages {
 
     long indexQueries;
 
+    long waitProbes;
+
     /** The append requests of the shards, which include the heartbeats. A quiescent shard sends none. */
     long appends;
 
