@@ -9,6 +9,8 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -209,6 +211,14 @@ public final class ByteReader {
 
     public String getUtf8() {
         return new String(getRaw(getShort()), UTF_8);
+    }
+
+    public Map<String, String> getPairs() {
+        Map<String, String> pairs = new TreeMap<>();
+        for (int left = getCount(4); left > 0; left--) {
+            pairs.put(getText(), getText());
+        }
+        return pairs;
     }
 
     public String getText() {

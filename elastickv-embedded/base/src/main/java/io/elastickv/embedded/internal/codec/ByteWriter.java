@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -178,6 +179,13 @@ public final class ByteWriter {
             throw new IllegalArgumentException("a text of " + text.length() + " characters is too long", e);
         }
         return putRaw(bytes.toByteArray());
+    }
+
+    /** Writes the number of pairs, followed by each name and value as texts. */
+    public ByteWriter putPairs(Map<String, String> pairs) {
+        putVarint(pairs.size());
+        pairs.forEach((name, value) -> putText(name).putText(value));
+        return this;
     }
 
     /** Writes a presence flag, followed by the text if it is not null. */

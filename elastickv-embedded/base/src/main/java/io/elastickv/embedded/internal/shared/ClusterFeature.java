@@ -156,6 +156,9 @@ public enum ClusterFeature {
     /** The agreed list of members, and calls to members. */
     MEMBERS(6),
 
+    /** Messages of queues that carry the headers of a trace. */
+    TRACED_MESSAGES(6),
+
     /** Snapshots that a follower sends instead of the leader, or that consist of a database's files. */
     DIRECT_SNAPSHOTS(6),
 

@@ -10,6 +10,7 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.shared.PageReads;
 import io.elastickv.embedded.internal.shared.Wrapper;
 import java.util.Arrays;
 import java.util.Collections;
@@ -226,6 +227,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
 
     /** Reads one chunk at a time. After a failure, the caller may continue with the same iterator. */
     private final class Entries implements Iterator<Map.Entry<K, V>> {
+        private final PageReads pages = PageReads.take();
         private final RangeSource.Reader reader = source.open(keys, reverse);
         private Iterator<Map.Entry<Bytes, VersionedValue>> chunk = Collections.emptyIterator();
         private int chunkEntries = FIRST_CHUNK_ENTRIES;
@@ -234,7 +236,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
         @Override
         public boolean hasNext() {
             while (!chunk.hasNext() && !ended) {
-                RangeSource.Chunk next = store.await(false, here -> reader.next(here, chunkEntries));
+                RangeSource.Chunk next = pages.read(() -> store.await(false, here -> reader.next(here, chunkEntries)));
                 chunk = next.entries().iterator();
                 ended = next.resumeKey() == null;
                 chunkEntries = Math.min(MAX_CHUNK_ENTRIES, 4 * chunkEntries);

@@ -125,8 +125,11 @@ final class Importer {
                 if (ofQueue && queues.add(QueueBackups.nameOf(entry.key())) && mode == ImportMode.OVER_EXISTING) {
                     emptyQueue(QueueBackups.nameOf(entry.key()), writes);
                 }
-                if (!ofQueue || !(QueueBackups.isTimer(entry.key()) || QueueBackups.isHead(entry.key()))) {
+                if (!ofQueue) {
                     gathering.add(entry);
+                } else if (!QueueBackups.isTimer(entry.key()) && !QueueBackups.isHead(entry.key())) {
+                    Bytes readable = QueueBackups.readableValue(store, entry.key(), entry.value());
+                    gathering.add(new Entry(entry.key(), readable, expiresAtMillis));
                 }
             });
             gathering.flush();

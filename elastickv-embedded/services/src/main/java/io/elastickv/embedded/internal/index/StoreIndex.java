@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.shared.PageReads;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
@@ -217,6 +218,7 @@ final class StoreIndex<T, K, V> implements MapIndex<K, V, T>, IndexLookup<K> {
     }
 
     private final class Entries implements Iterator<Map.Entry<K, V>> {
+        private final PageReads pages = PageReads.take();
         private final IndexReader<K, V> reader = new IndexReader<>(StoreIndex.this, null, false);
         private Iterator<IndexReader.Found<V>> page = Collections.emptyIterator();
         private int wanted = FIRST_PAGE_ENTRIES;
@@ -224,7 +226,8 @@ final class StoreIndex<T, K, V> implements MapIndex<K, V, T>, IndexLookup<K> {
         @Override
         public boolean hasNext() {
             while (!page.hasNext() && !reader.hasEnded()) {
-                page = store.await(false, here -> reader.next(here, wanted)).iterator();
+                page = pages.read(() -> store.await(false, here -> reader.next(here, wanted)))
+                        .iterator();
                 wanted = IndexQuery.MAX_ROWS;
             }
             return page.hasNext();

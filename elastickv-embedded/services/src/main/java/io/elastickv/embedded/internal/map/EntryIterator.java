@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.query.SlotQuery;
+import io.elastickv.embedded.internal.shared.PageReads;
 import io.elastickv.embedded.internal.watch.EntryPage;
 import java.util.Collections;
 import java.util.Iterator;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * with the same iterator.
  */
 final class EntryIterator<T> implements Iterator<T> {
+    private final PageReads pages = PageReads.take();
     private final Store store;
     private final BiFunction<Bytes, VersionedValue, T> decode;
     private Iterator<Map.Entry<Bytes, VersionedValue>> page = Collections.emptyIterator();
@@ -32,7 +34,8 @@ final class EntryIterator<T> implements Iterator<T> {
     @Override
     public boolean hasNext() {
         while (!page.hasNext() && source != null) {
-            EntryPage read = store.await(false, source::read);
+            EntryPage.Source next = source;
+            EntryPage read = pages.read(() -> store.await(false, next::read));
             page = read.entries().entrySet().iterator();
             source = read.next();
         }

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.member.MemberReply.Status;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Scheduler;
+import io.elastickv.embedded.internal.shared.TraceHeaders;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -40,12 +41,16 @@ final class CallHandlers {
 
     private static final class Invocation {
         final Bytes argument;
+        final Map<String, String> headers;
         final Function<MemberReply, CompletableFuture<Boolean>> sender;
+        final int size;
         final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-        Invocation(Bytes argument, Function<MemberReply, CompletableFuture<Boolean>> sender) {
-            this.argument = argument;
+        Invocation(MemberRequest request, Function<MemberReply, CompletableFuture<Boolean>> sender) {
+            this.argument = request.body();
+            this.headers = request.headers();
             this.sender = sender;
+            this.size = argument.length() + TraceHeaders.length(headers);
         }
     }
 
@@ -118,7 +123,7 @@ final class CallHandlers {
         if (handler == null) {
             return sender.apply(Status.NO_HANDLER.reply());
         }
-        Invocation call = new Invocation(request.body(), sender);
+        Invocation call = new Invocation(request, sender);
         Status refusal = null;
         boolean waits;
         synchronized (this) {
@@ -129,7 +134,7 @@ final class CallHandlers {
                 handler.running++;
             } else if (handler.waiting.size() < MAX_WAITING && waitingBytes < MAX_WAITING_BYTES) {
                 handler.waiting.add(call);
-                waitingBytes += call.argument.length();
+                waitingBytes += call.size;
             } else {
                 refusal = Status.BUSY;
             }
@@ -173,11 +178,13 @@ final class CallHandlers {
     }
 
     private static MemberReply invoke(Handler handler, Invocation call) {
+        Map<String, String> previous = TraceHeaders.swap(call.headers);
         try {
             return handler.body.apply(call.argument);
         } catch (Throwable e) { // Even describing the application's exception can fail.
             return failure(Status.HANDLER_FAILED, e.getClass().getName());
         } finally {
+            TraceHeaders.swap(previous);
             Thread.interrupted(); // An interrupt that the handler leaves must not affect the reply or the next call.
         }
     }
@@ -194,7 +201,7 @@ final class CallHandlers {
 
     private synchronized boolean dequeue(Handler handler, Invocation call) {
         boolean waited = handler.waiting.remove(call);
-        waitingBytes -= waited ? call.argument.length() : 0;
+        waitingBytes -= waited ? call.size : 0;
         return waited;
     }
 

@@ -49,7 +49,7 @@ record MemberRequest(
     @Override
     public void writeTo(ByteWriter out) {
         out.putByte(VERSION).putByte(KINDS.indexOf(kind)).putText(node).putText(memberId);
-        MemberTable.writeTexts(out.putNonNegative(timeoutNanos).putText(handler), headers);
+        out.putNonNegative(timeoutNanos).putText(handler).putPairs(headers);
         out.putBytes(UnsafeBytes.array(body));
     }
 
@@ -60,7 +60,7 @@ record MemberRequest(
                 in.getText(),
                 in.getNonNegative(),
                 in.getText(),
-                MemberTable.readTexts(in),
+                in.getPairs(),
                 UnsafeBytes.wrap(in.getBytes(MemberCall.MAX_BYTES)));
     }
 }

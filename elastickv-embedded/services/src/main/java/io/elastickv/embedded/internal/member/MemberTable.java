@@ -9,9 +9,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -134,23 +132,10 @@ record MemberTable(long stamp, List<ClusterMember> members, List<Change> history
     }
 
     static void writeMember(ByteWriter out, ClusterMember member) {
-        writeTexts(out.putText(member.name()).putText(member.id()), member.attributes());
+        out.putText(member.name()).putText(member.id()).putPairs(member.attributes());
     }
 
     static ClusterMember readMember(ByteReader in) {
-        return new ClusterMember(in.getText(), in.getText(), readTexts(in));
-    }
-
-    static void writeTexts(ByteWriter out, Map<String, String> texts) {
-        out.putVarint(texts.size());
-        texts.forEach((name, value) -> out.putText(name).putText(value));
-    }
-
-    static Map<String, String> readTexts(ByteReader in) {
-        Map<String, String> texts = new TreeMap<>();
-        for (int left = in.getCount(4); left > 0; left--) {
-            texts.put(in.getText(), in.getText());
-        }
-        return texts;
+        return new ClusterMember(in.getText(), in.getText(), in.getPairs());
     }
 }

@@ -14,11 +14,11 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.member.MemberReply.Status;
+import io.elastickv.embedded.internal.shared.TraceHeaders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -64,7 +64,7 @@ final class OutgoingCalls {
                 member.id(),
                 caller.timeout().toNanos(),
                 name,
-                Map.of(),
+                TraceHeaders.current(),
                 argument);
         Futures.consume(
                 Futures.guarded(() -> links.send(request)),

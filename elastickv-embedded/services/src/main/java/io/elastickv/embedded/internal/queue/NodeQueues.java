@@ -128,7 +128,7 @@ public final class NodeQueues {
                     "too many messages are waiting to be enqueued on this node; wait for earlier futures, then retry",
                     Duration.ofMillis(10)));
         }
-        long bytes = (long) ENQUEUE_OVERHEAD_BYTES + enqueue.message().length();
+        long bytes = (long) ENQUEUE_OVERHEAD_BYTES + enqueue.size();
         pendingBytes.addAndGet(bytes);
         PendingOperation<Enqueue, Long> pending =
                 new PendingOperation<>(enqueue, deadlineNanos, blocking, new CompletableFuture<>());

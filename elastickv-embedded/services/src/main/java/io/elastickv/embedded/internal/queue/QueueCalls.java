@@ -213,12 +213,7 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
         // the operation time out far too early.
         long latestNanos = deadlineNanos + timeoutNanos / 4;
         CombinedCall call = new CombinedCall(
-                skipEnqueues
-                        ? List.of()
-                        : take(
-                                pending,
-                                latestNanos,
-                                enqueue -> enqueue.message().length()),
+                skipEnqueues ? List.of() : take(pending, latestNanos, Enqueue::size),
                 take(settlements, latestNanos, settlement -> 0),
                 waiters.stream()
                         .filter(waiter -> !waiter.result.isDone())

@@ -7,9 +7,11 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.TraceHeaders;
 import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -81,11 +83,13 @@ final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Re
         private void handle(HeldMessage<T> message) {
             Throwable failure = null;
             handlerThread = Thread.currentThread();
+            Map<String, String> previous = TraceHeaders.swap(message.message.headers());
             try {
                 handler.accept(message.message);
             } catch (Throwable e) { // Handlers written in other JVM languages can throw checked exceptions.
                 failure = e;
             }
+            TraceHeaders.swap(previous);
             handlerThread = null;
             message.handled(failure);
             if (failure != null) {

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.queue.state.StoredQueue;
 import io.elastickv.embedded.internal.transaction.TransactionalQueue;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -77,6 +78,10 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     @Override
     public Bytes bytes() {
         return stored.contents();
+    }
+
+    Map<String, String> headers() {
+        return stored.headers();
     }
 
     @Override

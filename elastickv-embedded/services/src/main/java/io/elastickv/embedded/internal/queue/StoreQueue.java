@@ -22,10 +22,12 @@ import io.elastickv.embedded.internal.queue.state.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.queue.state.Receipt;
 import io.elastickv.embedded.internal.queue.state.StoredQueue;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.TraceHeaders;
 import io.elastickv.embedded.internal.transaction.Bookkeeping;
 import io.elastickv.embedded.internal.transaction.TransactionalQueue;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -199,7 +201,9 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
                 delayMillis(options.delay()),
                 options.deduplicationKey().orElse(null),
                 delayMillis(options.deduplicationWindow().orElse(Duration.ZERO)),
-                settings.maxSize);
+                settings.maxSize,
+                // A message must not wait for an upgrade merely because of its trace.
+                store.isActive(ClusterFeature.TRACED_MESSAGES) ? TraceHeaders.current() : Map.of());
     }
 
     /** Converts an element of {@link QueueAnswer#ids}. */

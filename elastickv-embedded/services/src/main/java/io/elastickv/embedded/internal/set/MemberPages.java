@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.set;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.set.SetRequest.Operation;
 import io.elastickv.embedded.internal.set.SetTarget.Call;
+import io.elastickv.embedded.internal.shared.PageReads;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One iteration over a set or a sorted set, which reads a page of members with each request. Not thread-safe. */
 final class MemberPages<T> implements Iterator<T> {
+    private final PageReads pages = PageReads.take();
     private final SetTarget<?> target;
     private final Function<SetMember, T> decode;
     private Iterator<SetMember> page = Collections.emptyIterator();
@@ -30,7 +32,8 @@ final class MemberPages<T> implements Iterator<T> {
     @Override
     public boolean hasNext() {
         while (!page.hasNext() && next != null) {
-            accept(target.run(new Call<>(next, reply -> reply)));
+            Call<SetReply> call = new Call<>(next, reply -> reply);
+            accept(pages.read(() -> target.run(call)));
         }
         return page.hasNext();
     }

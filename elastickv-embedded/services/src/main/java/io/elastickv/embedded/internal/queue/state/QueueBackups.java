@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.queue.state.QueueKeys.Index;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -33,6 +34,17 @@ public final class QueueBackups {
                 ? !QueueHead.decode(value).isLegacy()
                 : isTimer(key)
                         && !MessageTimer.decode(Index.SCHEDULED, 0, 0, value).isLegacy();
+    }
+
+    /** Returns the value to restore. A message loses its trace if some nodes could not read the trace's headers. */
+    public static Bytes readableValue(Store store, Bytes key, Bytes value) {
+        if (store.isActive(ClusterFeature.TRACED_MESSAGES) || !QueueKeys.of(key).isMessage(key)) {
+            return value;
+        }
+        long id = QueueKeys.of(key).idOf(key);
+        StoredMessage message = StoredMessage.decode(id, value);
+        return new StoredMessage(message.contents(), message.enqueuedMillis(), message.deduplicationKey(), Map.of())
+                .encode(id);
     }
 
     /** Atomically deletes all entries of a queue except its directory entry, and returns their number. */

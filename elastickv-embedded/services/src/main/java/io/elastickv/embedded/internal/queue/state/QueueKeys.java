@@ -163,7 +163,11 @@ public final class QueueKeys {
         return range(store, start(GAP, 0).array(), ID_BOUNDS, (key, stored) -> Map.entry(idOf(key), stored.value()));
     }
 
-    private long idOf(Bytes key) {
+    boolean isMessage(Bytes key) {
+        return HiddenKeys.nameOf(key)[prefix.length] == MESSAGE;
+    }
+
+    long idOf(Bytes key) {
         return ByteBuffer.wrap(HiddenKeys.nameOf(key)).getLong(prefix.length + 1);
     }
 

@@ -7,7 +7,9 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.TraceHeaders;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,7 @@ public record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements,
         implements Writable {
     private static final int LEGACY_FORMAT = 1;
     private static final int FORMAT = 2;
+    private static final int TRACED_FORMAT = 3;
 
     /**
      * A message to add.
@@ -25,11 +28,26 @@ public record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements,
      * @param windowMillis the time for which the message holds its deduplication key, or 0 for as long as the message
      *     is in the queue
      * @param maxSize the number of messages at which the queue refuses this message, or 0 for no limit
+     * @param headers the headers of the current trace
      */
     public record Enqueue(
-            Bytes message, long delayMillis, @Nullable String deduplicationKey, long windowMillis, long maxSize) {
+            Bytes message,
+            long delayMillis,
+            @Nullable String deduplicationKey,
+            long windowMillis,
+            long maxSize,
+            Map<String, String> headers) {
+
+        /** Returns the approximate number of bytes in the message and its headers. */
+        public int size() {
+            return message.length() + TraceHeaders.length(headers);
+        }
+
         /** Returns the feature that this operation needs. */
         public ClusterFeature feature() {
+            if (!headers.isEmpty()) {
+                return ClusterFeature.TRACED_MESSAGES;
+            }
             return deduplicationKey == null && maxSize == 0 ? ClusterFeature.QUEUES : ClusterFeature.EXTENDED_QUEUES;
         }
     }
@@ -81,6 +99,9 @@ public record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements,
 
     /** Returns the feature that this request needs. */
     public ClusterFeature feature() {
+        if (enqueues.stream().anyMatch(each -> !each.headers.isEmpty())) {
+            return ClusterFeature.TRACED_MESSAGES;
+        }
         return enqueues.stream().allMatch(each -> each.feature() == ClusterFeature.QUEUES)
                         && settlements.stream().allMatch(each -> each.reason == null && !each.action.isById())
                 ? ClusterFeature.QUEUES
@@ -88,7 +109,8 @@ public record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements,
     }
 
     public static QueueRequest read(ByteReader in) {
-        boolean legacy = in.getVersion(LEGACY_FORMAT, FORMAT) == LEGACY_FORMAT;
+        int format = in.getVersion(LEGACY_FORMAT, TRACED_FORMAT);
+        boolean legacy = format == LEGACY_FORMAT;
         return new QueueRequest(
                 in.getList(
                         in.getCount(2),
@@ -97,7 +119,8 @@ public record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements,
                                 in.getVarint(),
                                 legacy ? null : in.getOptionalText(),
                                 legacy ? 0 : in.getVarint(),
-                                legacy ? 0 : in.getVarint())),
+                                legacy ? 0 : in.getVarint(),
+                                format == TRACED_FORMAT ? in.getPairs() : Map.of())),
                 in.getList(
                         in.getCount(Receipt.MIN_BYTES),
                         () -> new Settlement(
@@ -115,14 +138,19 @@ public record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements,
 
     @Override
     public void writeTo(ByteWriter out) {
-        boolean legacy = feature() == ClusterFeature.QUEUES;
-        out.putByte(legacy ? LEGACY_FORMAT : FORMAT).putVarint(enqueues.size());
+        ClusterFeature feature = feature();
+        boolean legacy = feature == ClusterFeature.QUEUES;
+        boolean traced = feature == ClusterFeature.TRACED_MESSAGES;
+        out.putByte(legacy ? LEGACY_FORMAT : traced ? TRACED_FORMAT : FORMAT).putVarint(enqueues.size());
         for (Enqueue each : enqueues) {
             out.putBytes(UnsafeBytes.array(each.message)).putVarint(each.delayMillis);
             if (!legacy) {
                 out.putOptionalText(each.deduplicationKey)
                         .putVarint(each.windowMillis)
                         .putVarint(each.maxSize);
+            }
+            if (traced) {
+                out.putPairs(each.headers);
             }
         }
         out.putVarint(settlements.size());

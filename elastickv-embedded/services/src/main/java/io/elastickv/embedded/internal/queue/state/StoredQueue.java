@@ -133,7 +133,9 @@ public final class StoredQueue {
             counters.lastLargeId = sizeBound > SMALL_MESSAGE_BYTES ? id : counters.lastLargeId;
             counters.lastKeyedId = keyToRelease != null ? id : counters.lastKeyedId;
         }
-        transaction.put(keys.message(id), new StoredMessage(enqueue.message(), now(), keyToRelease).encode(id));
+        transaction.put(
+                keys.message(id),
+                new StoredMessage(enqueue.message(), now(), keyToRelease, enqueue.headers()).encode(id));
         if (key != null) {
             deduplication.hold(key, id, enqueue.windowMillis());
         }

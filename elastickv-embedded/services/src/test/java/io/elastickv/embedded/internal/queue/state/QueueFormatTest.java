@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ class QueueFormatTest {
     private static final Receipt RECEIPT = new Receipt(2, 3, 4, true, 5);
     private static final String RECEIPT_HEX = "0000000000000002" + "0000000000000003" + "040105";
     private static final QueueRequest REQUEST = new QueueRequest(
-            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, null, 0, 0)),
+            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, null, 0, 0, Map.of())),
             List.of(new QueueRequest.Settlement(Action.REQUEUE, RECEIPT, 8)),
             List.of(new QueueRequest.Demand(9, 10, 11)));
     private static final QueueAnswer ANSWER =
@@ -36,11 +37,11 @@ class QueueFormatTest {
     private static final MessageTimer DETAILED_TIMER =
             new MessageTimer(Index.LAST_DELIVERY, 1, 2, 3, 4, 5, true, "k", "r");
     private static final QueueRequest NEW_REQUEST = new QueueRequest(
-            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, "k", 8, 9)),
+            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, "k", 8, 9, Map.of())),
             List.of(new QueueRequest.Settlement(Action.REQUEUE_BY_ID, RECEIPT, 8, "r")),
             List.of());
     private static final long NEW_ID = 1L << 62;
-    private static final StoredMessage MESSAGE = new StoredMessage(Bytes.utf8("a"), 7, "k");
+    private static final StoredMessage MESSAGE = new StoredMessage(Bytes.utf8("a"), 7, "k", Map.of());
 
     private static String hex(Bytes bytes) {
         return HEX.formatHex(bytes.toByteArray());
@@ -85,6 +86,20 @@ class QueueFormatTest {
                 .isEqualTo(head);
         assertThat(hex(TIMER.encode())).isEqualTo("01" + "0000000000000003" + "040501");
         assertThat(MessageTimer.decode(Index.RECEIVED, 1, 2, TIMER.encode())).isEqualTo(TIMER);
+    }
+
+    @Test
+    void theHeadersOfATraceHaveTheDocumentedLayout() {
+        Map<String, String> headers = Map.of("k", "v");
+        String pairs = "01" + "00016b" + "000176";
+        var message = new StoredMessage(Bytes.utf8("a"), 7, null, headers);
+        var request = new QueueRequest(
+                List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, null, 0, 0, headers)), List.of(), List.of());
+        assertThat(hex(message.encode(NEW_ID))).isEqualTo("020700" + pairs + "61");
+        assertThat(StoredMessage.decode(NEW_ID, message.encode(NEW_ID))).isEqualTo(message);
+        assertThat(HEX.formatHex(ByteWriter.encode(request))).isEqualTo("03" + "01016107000000" + pairs + "0000");
+        assertThat(ByteReader.decode("request", ByteWriter.encode(request), QueueRequest::read))
+                .isEqualTo(request);
     }
 
     @Test
