@@ -105,13 +105,13 @@
         <jakarta-servlet.version>6.1.0</jakarta-servlet.version>
         <!-- This is the Micrometer version that Spring Boot 3 uses. -->
         <micrometer.version>1.15.12</micrometer.version>
+        <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
         <jackson-annotations.version>2.21</jackson-annotations.version>
         <jspecify.version>1.0.1</jspecify.version>
         <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
 
         <!-- Test libraries. Lettuce 6 is the last major version that uses Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
-        <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
         <junit.version>5.14.4</junit.version>
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>

@@ -28,6 +28,12 @@
             <version>${micrometer.version}</version>
         </dependency>
         <dependency>
+            <groupId>io.micrometer</groupId>
+            <artifactId>micrometer-tracing</artifactId>
+            <version>${micrometer-tracing.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded</artifactId>
         </dependency>

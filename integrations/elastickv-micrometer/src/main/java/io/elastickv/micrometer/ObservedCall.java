@@ -6,14 +6,21 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.TraceHeaders;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.Kind;
+import io.micrometer.observation.transport.ReceiverContext;
+import io.micrometer.observation.transport.SenderContext;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,10 +30,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObservedCall {
 
-    private final ObservationRegistry registry;
+    static final String MESSAGES = "elastickv.messages";
+
+    final TracePosition caller;
     private final MapTags tags;
     private final String operation;
-    private final @Nullable Observation parent;
+
+    /** The headers that this call sends. Only the caller's thread uses this field. */
+    private @Nullable Map<String, String> headers;
+
+    @GuardedBy("this")
+    private Supplier<Observation.Context> firstContext = Observation.Context::new;
 
     @GuardedBy("this")
     private final List<Observation> observations = new ArrayList<>(2);
@@ -38,15 +52,18 @@ final class ObservedCall {
     private boolean ended;
 
     ObservedCall(ObservationRegistry registry, MapTags tags, String operation) {
-        this.registry = registry;
+        this(TracePosition.current(registry), tags, operation);
+    }
+
+    ObservedCall(TracePosition caller, MapTags tags, String operation) {
+        this.caller = caller;
         this.tags = tags;
         this.operation = operation;
-        this.parent = registry.getCurrentObservation();
     }
 
     /** Starts the observation {@code elastickv.calls}. */
-    synchronized void usesStore() {
-        observations.add(create("elastickv.calls", "elastickv ").start());
+    void usesStore() {
+        start("elastickv.calls", null);
     }
 
     /** Starts the observation {@code elastickv.map.calls} for a map, unless this call has already used the map. */
@@ -54,9 +71,7 @@ final class ObservedCall {
         String tag = tags.tagOf(name);
         if (!ended && !maps.contains(tag)) {
             maps.add(tag);
-            observations.add(create("elastickv.map.calls", "elastickv map ")
-                    .lowCardinalityKeyValue("map", tag)
-                    .start());
+            start("elastickv.map.calls", "elastickv map ", tag);
         }
     }
 
@@ -78,46 +93,115 @@ final class ObservedCall {
         }
     }
 
-    private Observation create(String name, String spanPrefix) {
-        return Observation.createNotStarted(name, registry)
+    private synchronized void start(String name, String spanPrefix, @Nullable String mapTag) {
+        Observation parent = caller.observation();
+        Observation observation = Observation.createNotStarted(
+                        name, observations.isEmpty() ? firstContext : Observation.Context::new, caller.registry())
                 .parentObservation(parent)
                 .contextualName(spanPrefix + operation)
                 .lowCardinalityKeyValue("operation", operation);
+        if (mapTag != null) {
+            observation.lowCardinalityKeyValue("map", mapTag);
+        }
+        observations.add(observation.start());
+        if (parent != null && caller.inAdapter()) {
+            NestedSpans.abandon(observation, parent);
+        }
     }
 
-    /**
-     * Stops the observations when {@code call} completes, and only then completes the returned future with the same
-     * result or exception. Stages that the caller attaches to the returned future therefore do not count toward the
-     * observed time.
-     *
-     * <p>This method completes a new future instead of returning the result of {@code call.whenComplete}, which would
-     * wrap the exception in a {@link CompletionException}.
-     */
-    <T> CompletableFuture<T> endWith(CompletableFuture<T> call) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        CompletableFuture<T> unused = call.whenComplete((value, failure) -> {
-            try {
-                end(failure);
-            } finally {
-                if (failure == null) {
-                    result.complete(value);
-                } else {
-                    result.completeExceptionally(failure);
-                }
-            }
-        });
-        // Pass a cancellation or a timeout of the returned future on to the original future. Some operations wait in a
-        // queue, and leave the queue only when their own future completes.
-        unused = result.whenComplete((value, failure) -> {
-            if (failure != null) {
-                call.completeExceptionally(failure);
-            }
-        });
+    /** Starts an observation that has the tag {@code map} unless {@code map} is null. */
+    void start(String name, @Nullable String map) {
+        start(name, "elastickv ", map == null ? null : tags.tagOf(map));
+    }
+
+    /** Starts the observation of a scan. */
+    void scans(@Nullable String map) {
+        start(map == null ? "elastickv.scans" : "elastickv.map.scans", map);
+    }
+
+    /** Lets the tracer add headers to the messages of this call. Must precede the first observation. */
+    synchronized void sends(Kind kind) {
+        Map<String, String> sent = new HashMap<>();
+        SenderContext<Map<String, String>> context =
+                new SenderContext<>((carrier, name, value) -> sent.put(name, value), kind);
+        context.setCarrier(sent);
+        firstContext = () -> context;
+        headers = sent;
+    }
+
+    /** Runs the handler of a message as this call, which continues the trace of the sender. */
+    <T> T handle(Kind kind, Supplier<T> handler) {
+        ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, kind);
+        context.setCarrier(TraceHeaders.current());
+        synchronized (this) {
+            firstContext = () -> context;
+        }
+        start(MESSAGES, null);
+        T result;
+        try {
+            result = inside(false).call(handler);
+        } catch (Throwable e) {
+            end(e);
+            throw e;
+        }
+        end(null);
         return result;
     }
 
-    /** Stops the observations. */
+    /** Returns the position for code that runs as a part of this call. */
+    synchronized TracePosition inside(boolean adapter) {
+        Observation own = observations.get(0);
+        return own.isNoop() || caller.inAdapter() ? caller : new TracePosition(caller.registry(), own, adapter);
+    }
+
+    /** Adds an attribute to the spans that show this call, but not to the timers. */
+    synchronized void annotate(String name, String value) {
+        Observation parent = caller.observation();
+        for (Observation shown : parent != null && caller.inAdapter() ? List.of(parent) : observations) {
+            shown.highCardinalityKeyValue(name, value);
+        }
+    }
+
+    /** Calls the node on the caller's thread, and ends this call if the node throws. Every request passes here. */
+    <T, E extends Throwable> T invoke(Observation.CheckedCallable<T, E> delegate) throws E {
+        Map<String, String> previous = headers == null ? null : TraceHeaders.swap(headers);
+        try {
+            return delegate.call();
+        } catch (Throwable e) {
+            end(e);
+            throw e;
+        } finally {
+            if (previous != null) {
+                TraceHeaders.swap(previous);
+            }
+        }
+    }
+
+    /**
+     * Stops the observations when {@code call} completes, and only then completes the returned future. Stages that the
+     * caller attaches to the returned future therefore do not count toward the observed time.
+     */
+    <T> CompletableFuture<T> endWith(CompletableFuture<T> call) {
+        return CallFuture.of(caller, call, false, this::end);
+    }
+
+    /** Stops the observations when all members have answered. Returns futures that continue the caller's trace. */
+    Map<?, ?> endWithAll(Map<?, ?> futuresByMember) {
+        CompletableFuture<?>[] futures = futuresByMember.values().stream()
+                .map(future -> (CompletableFuture<?>) future)
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?> unused = endWith(CompletableFuture.allOf(futures));
+        Map<Object, CompletableFuture<?>> traced = new LinkedHashMap<>();
+        futuresByMember.forEach(
+                (member, future) -> traced.put(member, CallFuture.of(caller, (CompletableFuture<?>) future)));
+        return Collections.unmodifiableMap(traced);
+    }
+
+    /** Stops the observations, unless they have been stopped. */
     synchronized void end(@Nullable Throwable failure) {
+        if (ended) {
+            return;
+        }
         ended = true;
         Throwable cause = failure == null ? null : Futures.cause(failure);
         String outcome = cause == null ? "ok" : cause instanceof NotAppliedException ? "not_applied" : "unknown";

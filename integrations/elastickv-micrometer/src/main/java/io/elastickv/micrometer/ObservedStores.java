@@ -15,11 +15,15 @@ import java.util.Objects;
  * observed.map("prices", Codecs.utf8(), Codecs.int64()).put("tea", 3L);
  * }</pre>
  *
- * <p>The observations have two names:
+ * <p>The observations have these names:
  *
  * <ul>
  *   <li>{@code elastickv.calls} for operations on the store and for calls of functions.
  *   <li>{@code elastickv.map.calls} for operations on a map. The tag {@code map} contains the name of the map.
+ *   <li>{@code elastickv.map.scans} and {@code elastickv.scans} for the pages of an iteration over a map or other data.
+ *   <li>{@code elastickv.coordination.calls} for locks, semaphores and latches.
+ *   <li>{@code elastickv.messages} for calls to members, enqueues in transactions, and handlers.
+ *   <li>{@code elastickv.adapter.calls} for the caches and session repositories that use an observed node.
  * </ul>
  *
  * <p>A transaction, batch or other operation on the store may access entries of maps. The operation is then recorded
@@ -30,6 +34,8 @@ import java.util.Objects;
  *
  * <p>The tag {@code operation} contains the method name, and the tag {@code outcome} is {@code ok}, {@code not_applied}
  * or {@code unknown}. Keys and values are not recorded.
+ *
+ * <p>The caller's trace continues in the stages of returned futures, and in the handlers of queues and member calls.
  */
 public final class ObservedStores {
 
@@ -51,8 +57,8 @@ public final class ObservedStores {
     }
 
     /**
-     * Returns a view of a node whose store, maps and functions record an observation for each operation. Closing the
-     * view closes the node.
+     * Returns a view of a node whose store, maps, locks and other services record an observation for each operation.
+     * Closing the view closes the node.
      *
      * <p>Call this method only once for a node, and share the returned object. The observations carry the map's name in
      * the tag {@code map}, and each returned object limits that tag to 100 different names. Two objects count
