@@ -1,5 +1,6 @@
 package io.elastickv.jcache;
 
+import io.elastickv.api.internal.CallSpans;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -14,10 +15,12 @@ import org.jspecify.annotations.Nullable;
 final class Backend<K, V> {
     private final @Nullable CacheLoader<K, V> loader;
     private final @Nullable CacheWriter<K, V> writer;
+    private final CallSpans spans;
     private final boolean readThrough;
 
     @SuppressWarnings("unchecked") // The cast is safe, because the writer only consumes keys and values.
-    Backend(CompleteConfiguration<K, V> settings) {
+    Backend(CompleteConfiguration<K, V> settings, CallSpans spans) {
+        this.spans = spans;
         var loaders = settings.getCacheLoaderFactory();
         var writers = settings.getCacheWriterFactory();
         loader = loaders == null ? null : loaders.create();
@@ -40,7 +43,7 @@ final class Backend<K, V> {
     @Nullable
     V load(K key) {
         try {
-            return loader == null || !readThrough ? null : loader.load(key);
+            return loader == null || !readThrough ? null : spans.callApplication(() -> loader.load(key));
         } catch (RuntimeException e) {
             throw e instanceof CacheLoaderException ? e : new CacheLoaderException(e);
         }
@@ -48,7 +51,7 @@ final class Backend<K, V> {
 
     Map<K, V> loadAll(List<K> keys) {
         try {
-            return loader == null || keys.isEmpty() ? Map.of() : loader.loadAll(keys);
+            return loader == null || keys.isEmpty() ? Map.of() : spans.callApplication(() -> loader.loadAll(keys));
         } catch (RuntimeException e) {
             throw e instanceof CacheLoaderException ? e : new CacheLoaderException(e);
         }
@@ -57,7 +60,10 @@ final class Backend<K, V> {
     void write(Consumer<CacheWriter<K, V>> call) {
         try {
             if (writer != null) {
-                call.accept(writer);
+                spans.callApplication(() -> {
+                    call.accept(writer);
+                    return true;
+                });
             }
         } catch (RuntimeException e) {
             throw e instanceof CacheWriterException ? e : new CacheWriterException(e);

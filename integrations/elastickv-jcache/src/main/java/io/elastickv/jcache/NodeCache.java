@@ -2,6 +2,7 @@ package io.elastickv.jcache;
 
 import static java.util.Objects.requireNonNull;
 
+import io.elastickv.api.internal.CallSpans;
 import io.elastickv.jcache.Operations.Mode;
 import io.elastickv.jcache.internal.hibernate.RegionStorage;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.cache.Cache;
 import javax.cache.CacheException;
 import javax.cache.CacheManager;
@@ -49,6 +51,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     private final String name;
     private final MutableConfiguration<K, V> settings;
     private final EntryStore<K, V> store;
+    private final CallSpans spans;
     private final Backend<K, V> backend;
     private final Operations<K, V> single;
     private final BulkOperations<K, V> bulk;
@@ -66,7 +69,8 @@ final class NodeCache<K, V> implements Cache<K, V> {
         this.settings = settings;
         ExpiryPolicy expiry = settings.getExpiryPolicyFactory().create();
         store = new EntryStore<>(manager, name, settings, !(expiry instanceof EternalExpiryPolicy));
-        backend = new Backend<>(settings);
+        spans = CallSpans.of(manager.node(), "jcache", store.map.name());
+        backend = new Backend<>(settings, spans);
         KeyLocks locks = backend.writesThrough()
                 ? KeyLocks.clusterWide(manager.node().coordination(), store.map)
                 : KeyLocks.local();
@@ -92,36 +96,41 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public @Nullable V get(K key) {
         checkOpen();
-        V value = single.read(store.encodeKey(key));
-        if (value != null || !backend.readsThrough()) {
-            return value;
-        }
-        return single.runLoading(key, Mode.BLIND, draft -> Optional.ofNullable(draft.getValue()))
-                .orElse(null);
+        return spans.call("get", () -> {
+            V value = single.read(store.encodeKey(key));
+            if (value != null || !backend.readsThrough()) {
+                return value;
+            }
+            return single.runLoading(key, Mode.BLIND, draft -> Optional.ofNullable(draft.getValue()))
+                    .orElse(null);
+        });
     }
 
     @Override
     public Map<K, V> getAll(Set<? extends K> keys) {
         checkOpen();
-        return bulk.getAll(List.copyOf(keys));
+        return spans.call("getAll", () -> bulk.getAll(List.copyOf(keys)));
     }
 
     @Override
     public boolean containsKey(K key) {
         checkOpen();
-        return store.contains(key);
+        return spans.call("containsKey", () -> store.contains(key));
     }
 
     @Override
     public void loadAll(Set<? extends K> keys, boolean replace, @Nullable CompletionListener listener) {
         checkOpen();
         List<K> asked = List.copyOf(keys);
+        Supplier<Boolean> load = spans.inCurrentTrace(() -> spans.call("loadAll", () -> {
+            List<K> wanted = asked.stream()
+                    .filter(key -> replace || !store.contains(key))
+                    .toList();
+            return loads.pass(() -> bulk.load(wanted, replace, true));
+        }));
         loading.execute(() -> {
             try {
-                List<K> wanted = asked.stream()
-                        .filter(key -> replace || !store.contains(key))
-                        .toList();
-                if (!loads.pass(() -> bulk.load(wanted, replace, true))) {
+                if (!load.get()) {
                     throw new IllegalStateException("The cache " + name + " was closed before loadAll could start.");
                 }
             } catch (Throwable e) { // The listener must learn of every failure of the loader.
@@ -141,126 +150,149 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public void put(K key, V value) {
         check(value);
-        if (HibernateKeys.isKey(requireNonNull(key, "key"))) {
-            throw new CacheException("Hibernate uses the cache " + name
-                    + " without Elastickv's regions, and would read outdated rows. Use the region"
-                    + " factory jcache, and merge the files in META-INF/services if you build a fat jar.");
-        }
-        single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value));
+        spans.run("put", () -> {
+            if (HibernateKeys.isKey(requireNonNull(key, "key"))) {
+                throw new CacheException("Hibernate uses the cache " + name
+                        + " without Elastickv's regions, and would read outdated rows. Use the region"
+                        + " factory jcache, and merge the files in META-INF/services if you build a fat jar.");
+            }
+            single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value));
+        });
     }
 
     @Override
     public @Nullable V getAndPut(K key, V value) {
         check(value);
-        return getAnd(key, value, draft -> draft.setValue(value));
+        return spans.call("getAndPut", () -> getAnd(key, value, draft -> draft.setValue(value)));
     }
 
     @Override
     public void putAll(Map<? extends K, ? extends V> entries) {
         checkOpen();
-        bulk.putAll(entries);
+        spans.run("putAll", () -> bulk.putAll(entries));
     }
 
     @Override
     public boolean putIfAbsent(K key, V value) {
         check(value);
-        return single.run(key, value, Mode.READING, draft -> draft.setIf(!draft.exists(), value));
+        return spans.call(
+                "putIfAbsent",
+                () -> single.run(key, value, Mode.READING, draft -> draft.setIf(!draft.exists(), value)));
     }
 
     @Override
     public boolean remove(K key) {
         checkOpen();
-        return single.run(key, null, Mode.BLIND, Draft::take);
+        return spans.call("remove", () -> single.run(key, null, Mode.BLIND, Draft::take));
     }
 
     @Override
     public boolean remove(K key, V expected) {
         check(expected);
-        return single.run(
-                key, null, Mode.READING, draft -> draft.cached().equals(Optional.of(expected)) && draft.take());
+        return spans.call(
+                "remove",
+                () -> single.run(
+                        key,
+                        null,
+                        Mode.READING,
+                        draft -> draft.cached().equals(Optional.of(expected)) && draft.take()));
     }
 
     @Override
     public @Nullable V getAndRemove(K key) {
         checkOpen();
-        return getAnd(key, null, Draft::remove);
+        return spans.call("getAndRemove", () -> getAnd(key, null, Draft::remove));
     }
 
     @Override
     public boolean replace(K key, V expected, V value) {
         check(expected);
         check(value);
-        return single.run(
-                key, value, Mode.READING, draft -> draft.setIf(draft.cached().equals(Optional.of(expected)), value));
+        return spans.call(
+                "replace",
+                () -> single.run(
+                        key,
+                        value,
+                        Mode.READING,
+                        draft -> draft.setIf(draft.cached().equals(Optional.of(expected)), value)));
     }
 
     @Override
     public boolean replace(K key, V value) {
         check(value);
-        return single.run(key, value, Mode.READING, draft -> draft.setIf(draft.exists(), value));
+        return spans.call(
+                "replace", () -> single.run(key, value, Mode.READING, draft -> draft.setIf(draft.exists(), value)));
     }
 
     @Override
     public @Nullable V getAndReplace(K key, V value) {
         check(value);
-        return getAnd(key, value, draft -> draft.setIf(draft.exists(), value));
+        return spans.call("getAndReplace", () -> getAnd(key, value, draft -> draft.setIf(draft.exists(), value)));
     }
 
     @Override
     public void removeAll(Set<? extends K> keys) {
         checkOpen();
-        bulk.removeAll(List.copyOf(keys));
+        spans.run("removeAll", () -> bulk.removeAll(List.copyOf(keys)));
     }
 
     @Override
     public void removeAll() {
         checkOpen();
-        store.awaitRule();
-        Calls.run(bulk::removeAll);
+        spans.run("removeAll", () -> {
+            store.awaitRule();
+            Calls.run(bulk::removeAll);
+        });
     }
 
     @Override
     public void clear() {
         checkOpen();
-        store.awaitRule();
-        Calls.run(store.loads::cancelAll);
-        Calls.run(store.map::clear);
+        spans.run("clear", () -> {
+            store.awaitRule();
+            Calls.run(store.loads::cancelAll);
+            Calls.run(store.map::clear);
+        });
     }
 
     @Override
     public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
         checkOpen();
-        requireNonNull(processor, "processor");
-        Mode mode = processor.getClass().getName().equals(SPRING_LOADER) ? Mode.FILLING : Mode.READING;
-        Optional<T> result = single.runLoading(key, mode, draft -> {
-            try {
-                return Optional.ofNullable(processor.process(draft, arguments));
-            } catch (RuntimeException e) {
-                throw ofProcessor(e);
-            }
+        return spans.call("invoke", () -> {
+            requireNonNull(processor, "processor");
+            Mode mode = processor.getClass().getName().equals(SPRING_LOADER) ? Mode.FILLING : Mode.READING;
+            Optional<T> result = single.runLoading(key, mode, draft -> {
+                try {
+                    return spans.callApplication(() -> Optional.ofNullable(processor.process(draft, arguments)));
+                } catch (RuntimeException e) {
+                    throw ofProcessor(e);
+                }
+            });
+            return result.orElse(null);
         });
-        return result.orElse(null);
     }
 
     @Override
     public <T> Map<K, EntryProcessorResult<T>> invokeAll(
             Set<? extends K> keys, EntryProcessor<K, V, T> processor, Object... arguments) {
         checkOpen();
-        requireNonNull(processor, "processor");
-        Map<K, EntryProcessorResult<T>> results = new HashMap<>();
-        for (K key : List.copyOf(keys)) {
-            try {
-                T result = invoke(key, processor, arguments);
-                if (result != null) {
-                    results.put(key, () -> result);
+        return spans.call("invokeAll", () -> {
+            requireNonNull(processor, "processor");
+            Map<K, EntryProcessorResult<T>> results = new HashMap<>();
+            for (K key : List.copyOf(keys)) {
+                try {
+                    T result = invoke(key, processor, arguments);
+                    if (result != null) {
+                        results.put(key, () -> result);
+                    }
+                } catch (CacheException e) {
+                    results.put(key, () -> {
+                        throw ofProcessor(e);
+                    });
                 }
-            } catch (CacheException e) {
-                results.put(key, () -> {
-                    throw ofProcessor(e);
-                });
             }
-        }
-        return results;
+            return results;
+        });
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.CallSpans;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
@@ -60,6 +61,8 @@ final class CacheEntries implements BackgroundWrites.Target {
 
     private static final Log LOG = LogFactory.getLog(CacheEntries.class);
 
+    final CallSpans spans;
+
     private final ElastickvNode node;
     private final String name;
     private final CacheSettings settings;
@@ -80,8 +83,9 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.codec = settings.valueCodec();
         this.map = settings.open(node, MAP_PREFIX + name, Codecs.bytes());
         this.store = node.store();
+        this.spans = CallSpans.of(node, "cache", map.name());
         this.markers = new PendingLoads<>(node, "spring.loads.", map);
-        this.memory = new CacheLimits(node, map.name(), settings);
+        this.memory = new CacheLimits(node, map.name(), settings, spans);
         this.counters = counters;
         this.idleExpiry =
                 settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
@@ -149,11 +153,12 @@ final class CacheEntries implements BackgroundWrites.Target {
             CompletableFuture<Boolean> extension = keepAlive(key, entry, found);
             return idleExpiry == null || !extension.getNow(true)
                     ? completedFuture(found)
-                    : extension.thenComposeAsync(
-                            readAgain -> readAgain
-                                    ? map.async().getVersioned(key).thenApply(this::found)
-                                    : completedFuture(found),
-                            idleExpiry.callbacks());
+                    : spans.continueAfter(extension)
+                            .thenComposeAsync(
+                                    readAgain -> readAgain
+                                            ? map.async().getVersioned(key).thenApply(this::found)
+                                            : completedFuture(found),
+                                    idleExpiry.callbacks());
         });
     }
 
@@ -366,7 +371,7 @@ final class CacheEntries implements BackgroundWrites.Target {
                     count(false);
                     return loader.get();
                 }
-                return completedFuture(key)
+                return spans.continueAfter(completedFuture(key))
                         .thenCompose(any -> loader.get())
                         .thenCompose(value -> commitAsync(key, marker.get(), before.version, value))
                         .exceptionallyCompose(failure -> markers.abortAsync(marker.get())

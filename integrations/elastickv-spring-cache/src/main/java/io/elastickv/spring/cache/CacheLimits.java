@@ -3,6 +3,7 @@ package io.elastickv.spring.cache;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.internal.CallSpans;
 import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.OpenCache;
@@ -16,6 +17,7 @@ final class CacheLimits {
     private final CacheRoom room;
     private final OpenCache eviction;
     private final String map;
+    private final CallSpans spans;
     private final CacheSettings settings;
     private final RareWarning skipping = new RareWarning("Values are not cached, because a node is short of memory or"
             + " overloaded. Delete data, or add nodes or memory to the cluster.");
@@ -23,7 +25,8 @@ final class CacheLimits {
     /** Completes when eviction has caught up with the earlier writes. */
     private volatile CompletableFuture<Boolean> trimmed = CompletableFuture.completedFuture(true);
 
-    CacheLimits(ElastickvNode node, String map, CacheSettings settings) {
+    CacheLimits(ElastickvNode node, String map, CacheSettings settings, CallSpans spans) {
+        this.spans = spans;
         this.room = CacheRoom.of(node);
         this.eviction = room.open(map, settings.evictable());
         this.map = map;
@@ -67,7 +70,8 @@ final class CacheLimits {
         if (bytes > settings.maxBytes()) {
             return skipped;
         }
-        return trimmed.thenCompose(any -> keeps(value) ? skipped : room.writeIfRoomAsync(bytes, write))
+        return spans.continueAfter(trimmed)
+                .thenCompose(any -> keeps(value) ? skipped : room.writeIfRoomAsync(bytes, spans.inCurrentTrace(write)))
                 .thenCompose(result -> result.isEmpty() && needsNoRoom(key, value, old)
                         ? write.get().thenApply(Optional::of)
                         : CompletableFuture.completedFuture(result))

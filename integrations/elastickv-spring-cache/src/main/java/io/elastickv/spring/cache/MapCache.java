@@ -7,6 +7,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheStatistics;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.CallSpans;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,6 +24,7 @@ final class MapCache implements Cache {
     private final String name;
     private final DistributedMap<String, Optional<Object>> map;
     private final CacheCounters counters = new CacheCounters();
+    private final CallSpans spans;
     private final CacheEntries entries;
     private final @Nullable NearReads near;
     private final BackgroundWrites writes;
@@ -33,6 +35,7 @@ final class MapCache implements Cache {
         this.name = name;
         this.map = settings.open(node, CacheEntries.MAP_PREFIX + name, settings.valueCodec());
         this.entries = new CacheEntries(node, name, settings, counters);
+        this.spans = entries.spans;
         this.near = settings.nearCache()
                 .map(options -> new NearReads(node, name, settings, options, entries))
                 .orElse(null);
@@ -53,36 +56,47 @@ final class MapCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        return wrap(read(key));
+        return spans.call("get", () -> wrap(read(key)));
     }
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-        Optional<Object> value = Objects.requireNonNullElse(read(key).value(), Optional.empty());
-        if (type != null && value.isPresent() && !type.isInstance(value.get())) {
-            throw new IllegalStateException("The value in the cache " + name + " is a "
-                    + value.get().getClass().getName() + ", not a " + type.getName() + ".");
-        }
-        return typed(value);
+        return spans.call("get", () -> {
+            Optional<Object> value = Objects.requireNonNullElse(read(key).value(), Optional.empty());
+            if (type != null && value.isPresent() && !type.isInstance(value.get())) {
+                throw new IllegalStateException("The value in the cache " + name + " is a "
+                        + value.get().getClass().getName() + ", not a " + type.getName() + ".");
+            }
+            return typed(value);
+        });
     }
 
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        Optional<Object> cached = read(key).value();
-        try {
-            return typed(cached != null ? cached : loads.load(entries.keyOf(key), () -> call(key, loader)));
-        } catch (InterruptedException e) {
-            throw failed(key, loader, e);
-        }
+        return spans.call("get", () -> {
+            Optional<Object> cached = read(key).value();
+            try {
+                return typed(
+                        cached != null
+                                ? cached
+                                : loads.load(entries.keyOf(key), () -> spans.callApplication(() -> call(key, loader))));
+            } catch (InterruptedException e) {
+                throw failed(key, loader, e);
+            }
+        });
     }
 
     @Override
     public CompletableFuture<?> retrieve(Object key) {
-        return readAsync(key).thenApply(MapCache::wrap);
+        return spans.callAsync("retrieve", () -> readAsync(key).thenApply(MapCache::wrap));
     }
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
+        return spans.callAsync("retrieve", () -> readOrLoad(key, loader));
+    }
+
+    private <T> CompletableFuture<T> readOrLoad(Object key, Supplier<CompletableFuture<T>> loader) {
         CompletableFuture<Found> read = readAsync(key);
         if (read.isDone() && !read.isCompletedExceptionally()) {
             Optional<Object> cached = read.join().value();
@@ -93,7 +107,8 @@ final class MapCache implements Cache {
         String at = entries.keyOf(key);
         boolean nested = loads.isLoading(at);
         long waitMillis = loads.waitMillis();
-        Supplier<CompletableFuture<Optional<Object>>> load = () -> loader.get().thenApply(Optional::ofNullable);
+        Supplier<CompletableFuture<Optional<Object>>> load =
+                () -> spans.continueAfter(spans.callApplication(loader)).thenApply(Optional::ofNullable);
         return read.thenCompose(found -> {
                     if (found.value() != null) {
                         return completedFuture(found.value());
@@ -105,45 +120,49 @@ final class MapCache implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        String at = entries.keyOf(key);
-        Bytes encoded = entries.encode(value);
-        if (mustNotBlock()) {
-            writes.write(at, encoded);
-        } else {
-            join(writes.applied(at));
-            try {
-                entries.put(at, encoded);
-            } finally {
-                invalidateNear(at);
+        spans.run("put", () -> {
+            String at = entries.keyOf(key);
+            Bytes encoded = entries.encode(value);
+            if (mustNotBlock()) {
+                writes.write(at, encoded);
+            } else {
+                join(writes.applied(at));
+                try {
+                    entries.put(at, encoded);
+                } finally {
+                    invalidateNear(at);
+                }
             }
-        }
+        });
     }
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        String at = entries.keyOf(key);
-        Bytes encoded = entries.encode(value);
-        join(writes.applied(at));
-        try {
-            while (true) {
-                Found found = entries.read(at);
-                if (found.value() != null || entries.replace(at, found.version(), encoded)) {
-                    return wrap(found);
+        return spans.call("putIfAbsent", () -> {
+            String at = entries.keyOf(key);
+            Bytes encoded = entries.encode(value);
+            join(writes.applied(at));
+            try {
+                while (true) {
+                    Found found = entries.read(at);
+                    if (found.value() != null || entries.replace(at, found.version(), encoded)) {
+                        return wrap(found);
+                    }
                 }
+            } finally {
+                invalidateNear(at);
             }
-        } finally {
-            invalidateNear(at);
-        }
+        });
     }
 
     @Override
     public void evict(Object key) {
-        evict(key, mustNotBlock());
+        spans.run("evict", () -> evict(key, mustNotBlock()));
     }
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return evict(key, ReactiveCallers.isCurrent());
+        return spans.call("evictIfPresent", () -> evict(key, ReactiveCallers.isCurrent()));
     }
 
     private boolean evict(Object key, boolean inBackground) {
@@ -173,13 +192,15 @@ final class MapCache implements Cache {
 
     @Override
     public void clear() {
-        clear(mustNotBlock());
+        spans.run("clear", () -> clear(mustNotBlock()));
     }
 
     @Override
     public boolean invalidate() {
-        clear(ReactiveCallers.isCurrent());
-        return false;
+        return spans.call("invalidate", () -> {
+            clear(ReactiveCallers.isCurrent());
+            return false;
+        });
     }
 
     private void clear(boolean inBackground) {

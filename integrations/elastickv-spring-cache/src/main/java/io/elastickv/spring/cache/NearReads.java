@@ -84,7 +84,7 @@ final class NearReads implements BackgroundWrites.Target {
 
     CompletableFuture<Found> readAsync(@Nullable Object key) {
         Object present = nonNull(key);
-        return cache().getAsync(present).thenCompose(cached -> {
+        return entries.spans.continueAfter(cache().getAsync(present)).thenCompose(cached -> {
             Value value = cached.orElse(ABSENT);
             return value.unreported
                     ? entries.readAsync(keyToReport(present)).thenApply(value::reported)

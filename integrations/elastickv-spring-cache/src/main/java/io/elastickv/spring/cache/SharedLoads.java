@@ -145,11 +145,12 @@ final class SharedLoads {
         if (other == null) {
             return leadAsync(key, mine, loader);
         }
-        return outcomeOf(other, waitMillis).thenCompose(outcome -> {
+        return entries.spans.continueAfter(outcomeOf(other, waitMillis)).thenCompose(outcome -> {
             if (isUsable(outcome, first)) {
                 return completedFuture(other.value);
             }
-            return writes.applied(key)
+            return entries.spans
+                    .continueAfter(writes.applied(key))
                     .thenCompose(any -> entries.readAsync(key))
                     .thenCompose(found -> {
                         if (found.value() != null) {
@@ -164,7 +165,8 @@ final class SharedLoads {
 
     private CompletableFuture<Optional<Object>> leadAsync(
             String key, Load mine, Supplier<CompletableFuture<Optional<Object>>> loader) {
-        return writes.applied(key)
+        return entries.spans
+                .continueAfter(writes.applied(key))
                 .thenCompose(any -> entries.loadAsync(key, loader))
                 .whenComplete((value, failure) -> end(key, mine, value))
                 .copy();

@@ -6,6 +6,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.internal.CallSpans;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -57,6 +58,7 @@ public final class ElastickvSessionRepository
         implements FindByIndexNameSessionRepository<ElastickvSession>, ApplicationEventPublisherAware, SmartLifecycle {
     private static final Log LOG = LogFactory.getLog(ElastickvSessionRepository.class);
 
+    private final CallSpans spans;
     private final SessionStorage storage;
     private final AttributeCodec attributes;
     private @Nullable Duration maxInactive;
@@ -99,6 +101,7 @@ public final class ElastickvSessionRepository
      */
     public ElastickvSessionRepository(ElastickvNode node, String mapName, Codec<Object> attributes) {
         this.storage = new SessionStorage(node, mapName);
+        this.spans = CallSpans.of(node, "session", mapName);
         this.attributes = new AttributeCodec(Objects.requireNonNull(attributes, "attributes"));
     }
 
@@ -204,41 +207,49 @@ public final class ElastickvSessionRepository
             if (session.isSaved()) {
                 return;
             }
-            if (session.isOnlyAccessed()) {
-                storage.saveAccess(session);
-            } else {
-                awaitEvents();
-                storage.save(session, this::resolveIndexes);
-            }
+            spans.run("save", () -> {
+                if (session.isOnlyAccessed()) {
+                    storage.saveAccess(session);
+                } else {
+                    awaitEvents();
+                    storage.save(session, this::resolveIndexes);
+                }
+            });
         }
     }
 
     @Override
     public @Nullable ElastickvSession findById(String id) {
-        return storage.find(id)
-                .map(found ->
-                        new ElastickvSession(id, id, found.value(), found.expiresAt(), attributes, ids, this::renew))
-                .filter(session -> !session.isExpired())
-                .orElse(null);
+        return spans.call(
+                "findById",
+                () -> storage.find(id)
+                        .map(found -> new ElastickvSession(
+                                id, id, found.value(), found.expiresAt(), attributes, ids, this::renew))
+                        .filter(session -> !session.isExpired())
+                        .orElse(null));
     }
 
     @Override
     public void deleteById(String id) {
-        awaitEvents();
-        storage.delete(id);
+        spans.run("deleteById", () -> {
+            awaitEvents();
+            storage.delete(id);
+        });
     }
 
     @Override
     public Map<String, ElastickvSession> findByIndexNameAndIndexValue(String name, String value) {
-        Map<String, ElastickvSession> found = new HashMap<>();
-        for (String id : storage.idsByIndex(name, value)) {
-            ElastickvSession session = findById(id);
-            // The session's index value may have changed since the index was read.
-            if (session != null && value.equals(session.ownState().indexes().get(name))) {
-                found.put(session.getId(), session);
+        return spans.call("findByIndex", () -> {
+            Map<String, ElastickvSession> found = new HashMap<>();
+            for (String id : storage.idsByIndex(name, value)) {
+                ElastickvSession session = findById(id);
+                // The session's index value may have changed since the index was read.
+                if (session != null && value.equals(session.ownState().indexes().get(name))) {
+                    found.put(session.getId(), session);
+                }
             }
-        }
-        return found;
+            return found;
+        });
     }
 
     /**
@@ -295,7 +306,7 @@ public final class ElastickvSessionRepository
 
     private void renew(ElastickvSession session) {
         try {
-            storage.saveAccess(session);
+            spans.run("renew", () -> storage.saveAccess(session));
         } catch (ElastickvException e) {
             LOG.debug("The access time of a session was not stored. Saving the session will try again.", e);
         }
