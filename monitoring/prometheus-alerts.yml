@@ -9,7 +9,7 @@ groups:
           severity: critical
         annotations:
           summary: "Node {{ $labels.node }} cannot use {{ $value }} shards."
-          description: Calls on the keys of these shards fail. Start the nodes that are down, or repair the network.
+          description: Calls on the keys of these shards fail. The status page and the command "elastickv status" show the reason.
 
       - alert: ElastickvMemberUnreachable
         expr: max by (job) (elastickv_members_unreachable) > 0

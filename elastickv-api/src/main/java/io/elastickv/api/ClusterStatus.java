@@ -88,6 +88,59 @@ public interface ClusterStatus {
         return false;
     }
 
+    /**
+     * Returns the local node's verdict on the cluster. The status page, the command-line tool and the meters show this
+     * verdict.
+     *
+     * @return the verdict, which follows from the states of the {@link #shards} and from the {@link #problems}
+     */
+    default Health health() {
+        if (shards().stream().noneMatch(shard -> shard.state() == ShardInfo.State.SERVING)) {
+            return Health.UNAVAILABLE;
+        }
+        boolean allServe = shards().stream().allMatch(shard -> shard.state() == ShardInfo.State.SERVING);
+        return allServe && problems().isEmpty() ? Health.HEALTHY : Health.DEGRADED;
+    }
+
+    /**
+     * Returns the reasons why the cluster is not {@linkplain #health healthy}.
+     *
+     * @return the reasons and remedies in words that may change, without keys or values
+     */
+    default List<String> problems() {
+        return List.of();
+    }
+
+    /**
+     * Returns the outage that makes the local node fail its {@linkplain Readiness#isReady readiness check} although the
+     * node knows a leader for every shard. Only a disposable node reports such an outage, and only while no shard
+     * serves.
+     *
+     * @return the reason in words that may change, or an empty optional if there is no such outage
+     */
+    default Optional<String> outage() {
+        return Optional.empty();
+    }
+
+    /**
+     * Describes the cluster's meeting place, without credentials.
+     *
+     * @return a description in words that may change, or an empty optional if no meeting place is known
+     */
+    default Optional<String> meetingPlace() {
+        return Optional.empty();
+    }
+
+    /** A node's verdict on its cluster. */
+    enum Health {
+        /** All shards serve, and no problem is known. */
+        HEALTHY,
+        /** At least one shard serves, but some calls fail, or a node or the meeting place needs attention. */
+        DEGRADED,
+        /** No shard is {@linkplain ShardInfo.State#SERVING serving}. */
+        UNAVAILABLE
+    }
+
     /** Describes a node of the cluster. */
     interface Node {
         /**

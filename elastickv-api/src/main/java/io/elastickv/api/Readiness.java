@@ -55,7 +55,7 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * </ul>
      *
      * <p>The second case applies only to a node that was added after the cluster had formed, and only after five
-     * seconds of isolation.
+     * seconds of isolation. A disposable node is also unready during an {@linkplain ClusterStatus#outage outage}.
      *
      * @return {@code true} if {@link #missing()} is empty
      */

@@ -29,8 +29,9 @@ public record ShardInfo(
         /** The shard has a known leader and serves requests. */
         SERVING,
         /**
-         * The shard has no known leader. Either an election is in progress, or a majority of the replicas is
-         * unreachable.
+         * The shard has no leader that serves. If {@link ShardInfo#leader} is empty, an election is in progress, or a
+         * majority of the replicas is unreachable. Otherwise the leader does not answer reads or writes, for a reason
+         * that {@link ClusterStatus#problems} gives. The second case causes no {@link ClusterEvent}.
          */
         NO_LEADER,
         /**

@@ -137,6 +137,12 @@ final class MeetingStores {
             place.deleteStream(name);
         }
 
+        /** The application's {@code toString} may contain credentials, as that of a record does. */
+        @Override
+        public String describe() {
+            return place.getClass().getName();
+        }
+
         @Override
         public String toString() {
             return place.toString();

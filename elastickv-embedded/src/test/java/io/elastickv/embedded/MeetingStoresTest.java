@@ -52,4 +52,11 @@ class MeetingStoresTest {
 
         assertThat(calls).containsExactly("before read", "read");
     }
+
+    @Test
+    void theDescriptionOfACustomMeetingPlaceOmitsItsText() {
+        MeetingPlace custom = (MeetingPlace) proxy((proxy, method, arguments) -> "password=secret", MeetingPlace.class);
+        assertThat(MeetingStores.of(custom).describe())
+                .isEqualTo(custom.getClass().getName());
+    }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 /** Prints the nodes and shards with their loads, and the recent placement operations. */
 @Command(
         name = "status",
-        description = "Prints the nodes, the shards, whether the loss of a machine or a zone is safe, "
+        description = "Prints the health, the nodes, the shards, whether the loss of a machine or a zone is safe, "
                 + "and the recent placement operations. The LOAD column shows "
                 + "a node's load as a multiple of the mean load of all nodes.")
 final class StatusCommand extends Subcommand {
@@ -63,7 +63,10 @@ final class StatusCommand extends Subcommand {
                     .and("machines", known.machines())
                     .and("machineLossRisk", known.machineLossRisk())
                     .and("zoneLossRisk", known.zoneLossRisk())
-                    .and("writesWait", known.writesWait());
+                    .and("writesWait", known.writesWait())
+                    .and("health", known.health())
+                    .and("problems", known.problems())
+                    .and("meetingPlace", known.meetingPlace());
             if (replicas) {
                 status.and(
                         "replicas",
@@ -76,6 +79,8 @@ final class StatusCommand extends Subcommand {
         }
         output.text("cluster " + cluster.clusterId() + ", replication factor " + cluster.replicationFactor()
                 + ", automation " + Figures.word(cluster.automation()));
+        output.text("health: " + Figures.word(known.health()));
+        known.problems().forEach(problem -> output.text("  " + problem));
         output.text("", nodes(cluster, loads), "", shards(cluster, loads));
         output.text("");
         known.machines().entrySet().stream()
@@ -88,6 +93,7 @@ final class StatusCommand extends Subcommand {
         output.text(
                 "loss of a machine: " + verdict(known.machineLossRisk()),
                 "loss of a zone: " + verdict(known.zoneLossRisk()),
+                "meeting place: " + known.meetingPlace().orElse("none"),
                 "writes wait for the meeting place: " + (known.writesWait() ? "yes" : "no"));
         if (replicas) {
             output.text("", replicas(cluster));
@@ -185,7 +191,9 @@ final class StatusCommand extends Subcommand {
                     shard.id(),
                     Figures.slots(shard.slots()),
                     shard.epoch(),
-                    Figures.word(shard.state()),
+                    shard.state() == ShardInfo.State.NO_LEADER && shard.leader().isPresent()
+                            ? "not serving"
+                            : Figures.word(shard.state()),
                     shard.leader().orElse("none"),
                     String.join(" ", shard.replicas()),
                     load.map(each -> Figures.bytes(each.sizeBytes())).orElse("-"),

@@ -66,7 +66,8 @@ class JGroupsRaftClientIT {
                     .untilAsserted(() -> assertThat(run(session, "status", ExitCode.OK))
                             .contains(founder.cluster().clusterId())
                             .contains("loss of a machine: not safe. The machine ", "has 1 of 1 voters")
-                            .contains("loss of a zone: not safe. No second zone", "meeting place: no")
+                            .contains("loss of a zone: not safe. No second zone", "for the meeting place: no")
+                            .contains("health: healthy", "meeting place: none")
                             .containsPattern("n0 .* member")
                             .containsPattern("n1 .* learner"));
             assertThat(run(session, "split 0 100", ExitCode.USAGE))

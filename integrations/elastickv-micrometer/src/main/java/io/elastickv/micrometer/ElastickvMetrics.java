@@ -1,6 +1,7 @@
 package io.elastickv.micrometer;
 
 import io.elastickv.api.CallMetrics;
+import io.elastickv.api.ClusterStatus;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.NodeInfo;
@@ -110,7 +111,7 @@ public final class ElastickvMetrics implements MeterBinder {
         shards.gauge("shards", "Shards of the cluster", List::size);
         shards.gauge(
                 "shards.unavailable",
-                "Shards that have no known leader or whose replica on this node has failed",
+                "Shards that do not serve, or whose replica on this node has failed",
                 count(shard -> shard.state() != ShardInfo.State.SERVING));
         shards.gauge(
                 "replicas",
@@ -130,6 +131,10 @@ public final class ElastickvMetrics implements MeterBinder {
                 "Placement operations in progress, such as splits, merges and replica moves",
                 count(OperationInfo::isRunning));
         var status = meters(registry, of -> of.cluster().status());
+        status.gauge(
+                "healthy",
+                "1 if this node finds the cluster healthy",
+                now -> now.health() == ClusterStatus.Health.HEALTHY ? 1 : 0);
         String survivable = "1 if the loss of one machine or zone would lose no write and need no operator";
         status.tagged("domain", "machine")
                 .gauge(

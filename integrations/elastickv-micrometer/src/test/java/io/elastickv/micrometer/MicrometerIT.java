@@ -56,6 +56,7 @@ class MicrometerIT {
             await().until(() -> bytes.count() > before + 100_000);
             assertThat(gauge("replicas")).isEqualTo(8);
             await().until(() -> gauge("loss.survivable") == 2);
+            await().atMost(Duration.ofSeconds(30)).until(() -> gauge("healthy") == 2);
             assertThat(meters.get("elastickv.loss.survivable")
                             .tag("domain", "zone")
                             .gauges())
@@ -73,6 +74,7 @@ class MicrometerIT {
                 assertThat(gauge("members.unreachable")).isEqualTo(2);
                 assertThat(gauge("leaders")).isEqualTo(4);
                 assertThat(gauge("loss.survivable")).isZero();
+                assertThat(gauge("healthy")).isZero();
             });
         }
     }

@@ -1,6 +1,7 @@
 package io.elastickv.spring;
 
 import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterStatus;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Readiness;
@@ -45,11 +46,14 @@ final class NodeProbes {
     /**
      * Returns whether the node should receive traffic. The node becomes ready when it has first caught up with its
      * shards. From then on, the node is unready only after its own failure, or while a cluster of disposable nodes has
-     * lost a majority. Other shard outages are ignored, because an outage of one shard would otherwise take all
-     * application instances out of service.
+     * lost a majority or serves no shard. Other shard outages are ignored, because an outage of one shard would
+     * otherwise take all application instances out of service.
      */
     boolean isReady() {
-        return !hasFailed() && lostMajority == null && (caughtUp || readiness().isReady());
+        return !hasFailed()
+                && lostMajority == null
+                && node.cluster().status().outage().isEmpty()
+                && (caughtUp || readiness().isReady());
     }
 
     /** Queries the shard leaders for this node's readiness. Blocks for up to {@link #TIMEOUT}. */
@@ -96,10 +100,13 @@ final class NodeProbes {
         if (!missing.isEmpty()) {
             return new Verdict("OUT_OF_SERVICE", Map.of("missing", missing));
         }
-        List<Integer> unavailable = node.cluster().shards().stream()
+        ClusterStatus status = node.cluster().status();
+        List<Integer> unavailable = status.shards().stream()
                 .filter(shard -> shard.state() != ShardInfo.State.SERVING)
-                .map(ShardInfo::id)
+                .map(ClusterStatus.Shard::id)
                 .toList();
-        return new Verdict(unavailable.isEmpty() ? "UP" : "DOWN", Map.of("unavailableShards", unavailable));
+        return new Verdict(
+                unavailable.isEmpty() ? "UP" : "DOWN",
+                Map.of("unavailableShards", unavailable, "health", status.health(), "problems", status.problems()));
     }
 }

@@ -12,6 +12,7 @@ import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeLoadInfo;
+import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.api.SlotRange;
@@ -20,10 +21,12 @@ import io.elastickv.status.internal.OperationJson;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -45,6 +48,11 @@ final class StatusJson {
         status.machineLossRisk().ifPresent(risk -> json.name("machineLossRisk").text(risk));
         status.zoneLossRisk().ifPresent(risk -> json.name("zoneLossRisk").text(risk));
         json.name("writesWait").bool(status.writesWait());
+        status.meetingPlace().ifPresent(place -> json.name("meetingPlace").text(place));
+        json.name("health").text(status.health().name());
+        json.name("problems").array();
+        status.problems().forEach(json::text);
+        json.end();
         objects(json, "nodes", status.nodes(), node -> {
             json.name("name").text(node.name());
             json.name("address").text(node.address());
@@ -74,6 +82,18 @@ final class StatusJson {
                 .limit(MAX_OPERATIONS)
                 .forEach(operation -> OperationJson.write(json, operation));
         json.end();
+    }
+
+    static void statistics(Json json, NodeStatistics statistics) {
+        millis(json, "readMedian", statistics.readLatency(0.5));
+        millis(json, "readTail", statistics.readLatency(0.99));
+        millis(json, "writeMedian", statistics.writeLatency(0.5));
+        millis(json, "writeTail", statistics.writeLatency(0.99));
+        millis(json, "shippingLag", statistics.shippingLag());
+    }
+
+    private static void millis(Json json, String name, Optional<Duration> duration) {
+        duration.ifPresent(known -> json.name(name).decimal(known.toNanos() / 1e6));
     }
 
     static void loads(Json json, ClusterLoads loads) {

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -183,6 +184,7 @@ public final class StatusPage {
         json.name("node").text(node.name());
         json.name("historyMillis").number(HISTORY.toMillis());
         writeCluster(json.name("cluster"));
+        writeStatistics(json.name("statistics"));
         traffic.write(json.name("traffic"), (out, samples) -> samples.write(out.name("samples"), afterMillis));
         loads.write(json.name("loads"), StatusJson::loads);
         memory.write(json.name("memory"), StatusJson::memory);
@@ -220,6 +222,16 @@ public final class StatusPage {
             return;
         }
         StatusJson.cluster(json.object(), status, operations);
+        json.end();
+    }
+
+    private void writeStatistics(Json json) {
+        json.object();
+        try {
+            Optional.ofNullable(node.statistics()).ifPresent(statistics -> StatusJson.statistics(json, statistics));
+        } catch (UnsupportedOperationException expected) {
+            // An implementation of the node that was written for an earlier release has no statistics.
+        }
         json.end();
     }
 }

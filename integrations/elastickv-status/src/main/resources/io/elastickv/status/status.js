@@ -22,7 +22,7 @@ const badge = (text, color) => element('span', 'badge ' + color, text);
 const sum = values => values.reduce((total, value) => total + value, 0);
 const rate = load => load ? load.reads + load.writes : 0;
 const indexBy = (rows, key) => new Map((rows ?? []).map(row => [row[key], row]));
-const listed = names => names.slice(0, 8).join(', ') + (names.length > 8 ? ` and ${names.length - 8} more` : '');
+const duration = millis => millis >= 1000 ? (millis / 1000).toFixed(1) + ' s' : Number(millis.toPrecision(2)) + ' ms';
 
 /** Shows a name or a key. Control characters and invisible formatting characters are written as escapes. */
 const code = text => element('code', '', text.replace(/[\p{Cc}\p{Cf}]/gu, character => {
@@ -59,30 +59,26 @@ function showHealth(text, color) {
   byId('health').className = 'badge ' + color;
 }
 
-function showSummary({ nodes, shards }, loads, memory) {
-  const down = nodes.filter(node => node.state !== 'UP').map(node => node.name);
-  const stopped = shards.filter(shard => shard.state !== 'SERVING').map(shard => shard.id).sort((a, b) => a - b);
-  const full = (memory.rows ?? []).filter(node => node.full).map(node => node.name);
-  const problems = [
-    latest.cluster.error ?? (!shards.length && 'The cluster has not formed yet, or this node has not reached it.'),
-    down.length && `Nodes that ${latest.node} cannot reach: ${listed(down)}.`,
-    stopped.length && `Shards that are not serving: ${listed(stopped)}. A shard needs a majority of its replicas.`,
-    full.length && `Nodes that are full: ${listed(full)}. Their shards refuse writes that add data.`,
-  ].filter(Boolean);
+function showSummary({ nodes, shards, error, health = 'UNAVAILABLE', problems = [error] }, loads) {
+  const down = nodes.filter(node => node.state !== 'UP');
+  const stopped = shards.filter(shard => shard.state !== 'SERVING');
   showNotice('problems', problems.join('\n'));
-  if (stopped.length === shards.length) showHealth('unavailable', 'bad');
-  else if (problems.length || latest.loads.error) showHealth('degraded', 'warn');
-  else showHealth('healthy', 'good');
+  showHealth(words(health), { HEALTHY: 'good', DEGRADED: 'warn' }[health] ?? 'bad');
 
   const current = loads.shards;
   const hottest = current?.filter(shard => rate(shard) >= 1).sort((a, b) => rate(b) - rate(a))[0];
   const tile = (label, value) => element('div', 'tile', label, element('b', '', value ?? '\u2013'));
+  const { readMedian, readTail, writeMedian, writeTail } = latest.statistics;
+  const latency = (label, median, tail) => median === undefined || tail === undefined ? tile(label)
+    : element('div', 'tile', label, element('b', '', duration(median)), `p99: ${duration(tail)}`);
   byId('tiles').replaceChildren(
     tile('Nodes up', `${nodes.length - down.length} of ${nodes.length}`),
     tile('Shards serving', `${shards.length - stopped.length} of ${shards.length}`),
-    tile('Ops/s (3 s average)', current && count(sum(current.map(rate)))),
+    tile('Ops/s (last 3 s)', current && count(sum(current.map(rate)))),
     tile('Hottest shard', hottest && `${hottest.id} (${Math.round(100 * rate(hottest) / sum(current.map(rate)))} %)`),
-    tile('Entries', current && count(sum(current.map(shard => shard.entries)))));
+    tile('Entries', current && count(sum(current.map(shard => shard.entries)))),
+    latency('Median read', readMedian, readTail),
+    latency('Median write', writeMedian, writeTail));
 }
 
 function showTraffic(operations) {
@@ -121,13 +117,21 @@ function showNodes({ nodes, shards }, loads, memory) {
   ], nodes, 'No nodes are known.');
 }
 
-function showRisks({ id, machineLossRisk, zoneLossRisk, writesWait }) {
+function showMeetingPlace({ meetingPlace, writesWait, error }) {
+  const { shippingLag } = latest.statistics;
+  byId('meeting-place').replaceChildren(...(!meetingPlace ? [error ? 'Unknown.' : 'None.'] : [
+    code(meetingPlace),
+    writesWait ? '. Writes wait for the meeting place.' : '. Writes do not wait for the meeting place.',
+    shippingLag === undefined ? '' : ` It last had all writes ${duration(shippingLag)} ago.`,
+  ]));
+}
+
+function showRisks({ id, machineLossRisk, zoneLossRisk }) {
   const line = (domain, risk) => element('p', '', `Loss of a ${domain}: `,
     risk ? badge('not safe', 'warn') : badge('safe', 'good'), ' ' + (risk ?? ''));
   byId('risks').replaceChildren(...(!id || latest.cluster.error ? [] : [
     line('machine', machineLossRisk),
     line('zone', zoneLossRisk),
-    element('p', '', writesWait ? 'Writes wait for the meeting place.' : 'Writes do not wait for a meeting place.'),
   ]));
 }
 
@@ -139,7 +143,8 @@ function showShards({ shards }, loads) {
     element('span', 'dim', ` ${Math.round(share * 100)} % of slot ${slot}${relieved ? ', relieved' : ''}`));
   fillTable(byId('shards'), [
     ['Shard', shard => shard.id],
-    ['State', shard => badge(words(shard.state), shard.state === 'SERVING' ? 'good' : 'bad')],
+    ['State', shard => badge(shard.leader && shard.state === 'NO_LEADER' ? 'not serving' : words(shard.state),
+      shard.state === 'SERVING' ? 'good' : 'bad')],
     ['Slots', shard => shard.slots.map(range => range.join('-')).join(', ')],
     ['Leader', shard => shard.leader],
     ['Replicas', shard => shard.replicas.join(', '), 'text'],
@@ -200,12 +205,13 @@ function show() {
   byId('automation').textContent = cluster.id
     ? `Automation: ${words(cluster.automation)}. Replication factor: ${cluster.replicationFactor}.` : '';
   const loads = latest.now - latest.loads.asOf <= CURRENT_MILLIS ? latest.loads : {};
-  showSummary(cluster, loads, latest.memory);
+  showSummary(cluster, loads);
   showTraffic(cluster.operations);
   showMapsAndLocks();
   showCollections();
   showNodes(cluster, loads, latest.memory);
   showRisks(cluster);
+  showMeetingPlace(cluster);
   showShards(cluster, latest.loads);
   fillOperations(byId('operations'), cluster.operations, dateAndTime, 'No decisions have been made.');
   showSectionNotice('traffic', 'the traffic');

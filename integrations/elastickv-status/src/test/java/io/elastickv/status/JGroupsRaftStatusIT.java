@@ -37,6 +37,8 @@ final class JGroupsRaftStatusIT {
                 assertThat(carts.get("ann")).isNotNull();
                 JsonNode data = new ObjectMapper().readTree(page.json(0, ""));
                 assertThat(data.findValuesAsText("error")).isEmpty();
+                assertThat(data.at("/cluster/health").asText()).isEqualTo("HEALTHY");
+                assertThat(data.at("/statistics/readMedian").asDouble()).isPositive();
                 assertThat(data.at("/cluster/shards/0/slots")).hasToString("[[0,16383]]");
                 assertThat(data.at("/maps/rows/0/name").asText()).isEqualTo("carts");
                 assertThat(data.at("/locks/rows/0/holders/0/node").asText()).isEqualTo("n0");
@@ -44,6 +46,10 @@ final class JGroupsRaftStatusIT {
                 assertThat(data.findValues("bands").stream().flatMap(JsonNode::valueStream))
                         .anyMatch(rate -> rate.asInt() > 0);
             });
+
+            cluster.crash(0);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(page.json(0, "")).contains("UNAVAILABLE", "not serving"));
         }
     }
 }

@@ -14,11 +14,15 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.MeetingPlaceWait;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -36,6 +40,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Watches a cluster in headless Chromium through a hot spot, a pause and the loss of the majority. With the property
@@ -106,6 +111,12 @@ final class StatusPageBrowserIT {
             eventually()
                     .untilAsserted(() -> assertThat(browser.text("risks"))
                             .contains("Loss of a machine: not safe", "has 3 of 3 voters", "No second zone"));
+            eventually().untilAsserted(() -> {
+                assertThat(browser.text("health")).isEqualTo("healthy");
+                assertThat(browser.text("tiles"))
+                        .containsPattern("Median read\\s+\\d")
+                        .containsPattern("Median write\\s+\\d");
+            });
             saveScreenshots("status-page");
             trafficRuns.set(false);
             hotTraffic.get();
@@ -129,6 +140,45 @@ final class StatusPageBrowserIT {
 
             server.close();
             eventually().until(() -> browser.text("health").equals("disconnected"));
+        }
+    }
+
+    @Test
+    @Tag("extended")
+    void showsAnOutageOfTheMeetingPlace(@TempDir Path directory) throws Exception {
+        Path mount =
+                Files.createSymbolicLink(directory.resolve("mount"), Files.createDirectory(directory.resolve("share")));
+        Path profile = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "browser");
+        try (Browser started = Browser.start(Browser.find(), profile);
+                ElastickvNode node = Elastickv.builder()
+                        .name("shop-1")
+                        .disposable()
+                        .address("127.0.0.1", 0)
+                        .meetingPlace(MeetingPlace.directory(mount.resolve("place")))
+                        .waitForMeetingPlace(MeetingPlaceWait.WHEN_ALONE)
+                        .start();
+                StatusServer server = StatusServer.start(node, 0)) {
+            browser = started;
+            node.awaitReady(TIMEOUT);
+            browser.open(server.uri());
+            Future<?> traffic = threads.submit(() -> sendOtherTraffic(node));
+            eventually().until(() -> browser.text("health").equals("healthy"));
+            assertThat(browser.text("meeting-place")).contains("directory " + mount);
+
+            Files.move(Files.createFile(directory.resolve("file")), mount, StandardCopyOption.ATOMIC_MOVE);
+            eventually().untilAsserted(() -> {
+                assertThat(browser.text("health")).isEqualTo("unavailable");
+                assertThat(browser.text("problems")).contains("waiting for the meeting place");
+                assertThat(browser.text("shards")).contains("not serving");
+            });
+            saveScreenshots("status-page-meeting-place");
+
+            Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("share"));
+            Files.move(link, mount, StandardCopyOption.ATOMIC_MOVE);
+            eventually().until(() -> browser.text("health").equals("healthy"));
+            trafficRuns.set(false);
+            traffic.get();
+            assertThat(browser.errors()).isEmpty();
         }
     }
 
@@ -247,6 +297,7 @@ final class StatusPageBrowserIT {
             assertThat(browser.text("maps")).contains(MAP);
             assertThat(newestColumn()).containsOnly(NOT_PAINTED);
             assertThat(browser.text("tiles")).as("no outdated rates").doesNotContain("%");
+            assertThat(browser.text("health")).isEqualTo("unavailable");
         });
     }
 

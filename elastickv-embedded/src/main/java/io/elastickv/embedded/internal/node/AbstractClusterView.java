@@ -22,7 +22,6 @@ import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.control.ReadinessCheck;
-import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -43,7 +42,8 @@ public abstract class AbstractClusterView implements ClusterView {
     private final NodeConfig config;
     private final Environment environment;
     private final Router router;
-    private final Map<Integer, ? extends LocalShard> hosts;
+    private final ServiceContext context;
+    private final ShardHealth health;
     private final ControlClient control;
     private final ReadinessCheck readiness;
     private final EventDispatcher events;
@@ -60,21 +60,31 @@ public abstract class AbstractClusterView implements ClusterView {
             NodeServices services,
             ControlClient control,
             ReadinessCheck readiness,
+            ShardHealth health,
             EventDispatcher events,
             Map<String, String> attributes,
             Supplier<@Nullable String> failure) {
-        ServiceContext context = services.context;
+        this.context = services.context;
         this.members = services.members;
         this.config = context.config();
         this.environment = config.environment();
         this.router = context.router();
-        this.hosts = context.shards();
+        this.health = health;
         this.control = control;
         this.readiness = readiness;
         this.events = events;
         this.attributes = attributes;
         this.failure = failure;
         attributes.putAll(config.attributes());
+    }
+
+    /** Starts to announce the outages of the shards that this node leads. */
+    public final void watchHealth() {
+        context.threads().everyEvenIfBlocked(ShardHealth.TICK_MILLIS, false, () -> {
+            if (health.tick(attributes)) {
+                attributesChanged();
+            }
+        });
     }
 
     /** Returns the object that makes administrative changes. */
@@ -98,7 +108,12 @@ public abstract class AbstractClusterView implements ClusterView {
      */
     private @Nullable String outage() {
         String reason = failure.get();
-        return reason != null ? "node " + config.name() + " has stopped serving: " + reason : isolation();
+        if (reason != null) {
+            return "node " + config.name() + " has stopped serving: " + reason;
+        }
+        return Optional.ofNullable(isolation())
+                .or(() -> new HealthReport(context, health, nodes()).outage())
+                .orElse(null);
     }
 
     @Override
@@ -117,10 +132,14 @@ public abstract class AbstractClusterView implements ClusterView {
                 Map<String, String> machines,
                 Optional<String> machineLossRisk,
                 Optional<String> zoneLossRisk,
-                boolean writesWait)
+                boolean writesWait,
+                List<String> problems,
+                Optional<String> outage,
+                Optional<String> meetingPlace)
                 implements ClusterStatus {}
         List<NodeInfo> nodes = nodes();
-        List<ShardInfo> shards = shards();
+        HealthReport report = new HealthReport(context, health, nodes);
+        List<ShardInfo> shards = report.shards();
         Map<String, String> machines = new TreeMap<>();
         nodes.forEach(node -> machines.put(node.name(), machineOf(node.name())));
         machines.values().removeIf(String::isEmpty);
@@ -134,7 +153,10 @@ public abstract class AbstractClusterView implements ClusterView {
                 Collections.unmodifiableMap(machines),
                 risks.ofMachine(),
                 risks.ofZone(),
-                risks.writesWait());
+                risks.writesWait(),
+                report.problems(),
+                report.outage(),
+                report.meetingPlace());
     }
 
     @Override
@@ -157,19 +179,7 @@ public abstract class AbstractClusterView implements ClusterView {
 
     private ShardInfo info(RouteTable table, ShardRoute route) {
         String leader = route.leader();
-        ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
-        LocalShard host = hosts.get(route.id());
-        if (host != null && host.group().status().failed()) {
-            state = ShardInfo.State.FAILED;
-        }
-        return new ShardInfo(
-                route.id(),
-                table.slotsOf(route),
-                route.epoch(),
-                route.replicas(),
-                Optional.ofNullable(leader),
-                route.term(),
-                state);
+        return HealthReport.info(table, route, leader, health.outageOf(route, leader));
     }
 
     @Deprecated

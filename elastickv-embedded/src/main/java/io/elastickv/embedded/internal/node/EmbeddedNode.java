@@ -261,6 +261,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         abandonment.begin();
         threads.everyEvenIfBlocked(Peers.STATUS_MILLIS, false, () -> ifParticipating(gossip::tick));
         services.begin(lifecycle::isOpen);
+        view.watchHealth();
         placement.begin(threads, loops, gossip.attributes());
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));

@@ -22,8 +22,10 @@ import io.elastickv.embedded.internal.node.membership.MajorityWatch;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.placement.PlacementView;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +63,14 @@ final class LocalClusterView extends AbstractClusterView {
             Supplier<@Nullable String> failure,
             Runnable tellOthers,
             Supplier<@Nullable NodeDeployment> deployment) {
-        super(services, control, readiness, context.events(), gossip.attributes(), failure);
+        super(
+                services,
+                control,
+                readiness,
+                health(services, context.peers(), deployment),
+                context.events(),
+                gossip.attributes(),
+                failure);
         this.config = context.config();
         this.membership = membership;
         this.peers = context.peers();
@@ -80,6 +89,24 @@ final class LocalClusterView extends AbstractClusterView {
                 new LossAcceptance(context, deployment));
         this.watch = new MajorityWatch(context, membership);
         this.deployment = deployment;
+    }
+
+    private static ShardHealth health(
+            NodeServices services, Peers peers, Supplier<@Nullable NodeDeployment> deployment) {
+        return new ShardHealth(
+                services.context,
+                peer -> {
+                    NodeStatus status = peers.liveStatus(peer);
+                    return status == null ? Map.of() : status.attributes();
+                },
+                peers::isUnresponsive,
+                shard -> {
+                    NodeDeployment own = deployment.get();
+                    return own != null
+                            && shard instanceof ShardHost host
+                            && host.group().shipping().isWaiting()
+                            && own.blocksWaitingShards();
+                });
     }
 
     LostMajorities majorities() {

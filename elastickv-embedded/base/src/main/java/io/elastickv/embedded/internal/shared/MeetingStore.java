@@ -58,6 +58,11 @@ public interface MeetingStore {
         return () -> {};
     }
 
+    /** Returns a description that anyone may see. */
+    default String describe() {
+        return toString();
+    }
+
     /** Returns whether each request costs money, so that the node should send few and large requests. */
     default boolean billsRequests() {
         return false;

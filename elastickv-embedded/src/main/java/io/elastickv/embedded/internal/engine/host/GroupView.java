@@ -13,12 +13,14 @@ import io.elastickv.embedded.internal.node.AbstractClusterView;
 import io.elastickv.embedded.internal.node.LossRisks;
 import io.elastickv.embedded.internal.node.NodeServices;
 import io.elastickv.embedded.internal.node.ServiceContext;
+import io.elastickv.embedded.internal.node.ShardHealth;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.control.ReadinessCheck;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,7 @@ final class GroupView extends AbstractClusterView {
                 services,
                 control,
                 ReadinessCheck.ofOneGroup(context.config().name(), GroupRoute.GROUP, context.router(), control),
+                new ShardHealth(context, peer -> attributesOf(peer, engine.roster()), peer -> false, shard -> false),
                 events,
                 engine.roster().attributes(),
                 failure);
@@ -63,6 +66,14 @@ final class GroupView extends AbstractClusterView {
         this.loads = loads;
         this.threads = context.threads();
         this.clusterId = context.clusterId();
+    }
+
+    private static Map<String, String> attributesOf(String peer, EngineRoster roster) {
+        return roster.nodes().stream()
+                .filter(node -> node.name().equals(peer))
+                .findFirst()
+                .map(NodeInfo::attributes)
+                .orElse(Map.of());
     }
 
     @Override

@@ -126,6 +126,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             services.limitHistories(storage.memory);
         }
         services.begin(lifecycle::isOpen);
+        view.watchHealth();
         threads.everyEvenIfBlocked(STATUS_MILLIS, false, roster::broadcast);
         threads.everyEvenIfBlocked(POLL_MILLIS, false, this::poll);
         threads.every(STATUS_MILLIS, loads::measure);

@@ -148,6 +148,23 @@ public final class NodeDeployment {
         return settings.disposable() && poller != null && !poller.reachesMeetingPlace();
     }
 
+    /**
+     * Returns whether a silent meeting place stops the shards whose writes wait on this node. Another node can ship the
+     * log instead, but that does not help a disposable node, which its {@link Fence} stops.
+     */
+    public boolean blocksWaitingShards() {
+        Peers peers = access.context().peers();
+        return poller != null
+                && !poller.reachesMeetingPlace()
+                && access.logSource().ships()
+                && (settings.disposable()
+                        || peers.others().stream()
+                                .map(peers::liveStatus)
+                                .noneMatch(status -> status != null
+                                        && Boolean.parseBoolean(
+                                                status.attributes().get(Peers.MEETS))));
+    }
+
     /** Returns whether the groups without a majority will probably be rebuilt without a loss. */
     public boolean expectsRecovery() {
         return protection != null && protection.expectsRecovery();

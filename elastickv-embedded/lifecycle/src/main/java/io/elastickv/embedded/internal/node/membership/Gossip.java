@@ -157,7 +157,7 @@ public final class Gossip {
     /** Sends this node's status to all reachable nodes. */
     public void broadcast() {
         turns.unsettle();
-        send(own(), peers.others(), RpcMethods.NODE_STATUS);
+        send(own(), peers.others(), RpcMethods.NODE_STATUS, false);
     }
 
     /** Sends the periodic status. Must be called every {@link Peers#STATUS_MILLIS}. */
@@ -177,7 +177,8 @@ public final class Gossip {
         send(
                 status,
                 chosen == null ? others : chosen,
-                chosen == null ? RpcMethods.NODE_STATUS : RpcMethods.ROUTINE_STATUS);
+                chosen == null ? RpcMethods.NODE_STATUS : RpcMethods.ROUTINE_STATUS,
+                true);
     }
 
     private boolean lacksInformation(NodeStatus status) {
@@ -191,7 +192,7 @@ public final class Gossip {
                 || peers.isOutdated(status.catalogRevision());
     }
 
-    private void send(NodeStatus status, List<String> receivers, int method) {
+    private void send(NodeStatus status, List<String> receivers, int method, boolean periodic) {
         lastSent = status;
         byte[] bytes = status.encode();
         for (String peer : receivers) {
@@ -200,12 +201,17 @@ public final class Gossip {
                     () -> peers.recordRoundTrip(peer, config.environment().nanoTime() - sentNanos);
             Consumer<ByteBuffer> onAnswer = answer -> {
                 measure.run();
+                peers.recordAnswer(peer, true);
                 if (answer.hasRemaining()) {
                     onStatus(peer, NodeStatus.decode(answer));
                 }
             };
             RpcCallback callback = RpcCallback.of(onAnswer, failure -> {
                 measure.run();
+                // A burst of broadcasts can fail within one short stall.
+                if (periodic) {
+                    peers.recordAnswer(peer, false);
+                }
                 turns.owe(peer);
             });
             channel.rpc().call(peer, method, bytes, TIMEOUT_NANOS, callback);

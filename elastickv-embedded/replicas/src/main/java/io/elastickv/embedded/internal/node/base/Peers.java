@@ -35,6 +35,7 @@ public final class Peers {
     private static final int LONGEST_ROUND = 4;
 
     private static final int FEWEST_STATUSES = 4;
+    private static final int UNANSWERED_LIMIT = 3;
 
     private final String self;
     private final Set<String> reachable = ConcurrentHashMap.newKeySet();
@@ -46,6 +47,7 @@ public final class Peers {
     private final Map<String, Long> sinceMillis = new ConcurrentHashMap<>();
     private final Map<String, Long> heardMillis = new ConcurrentHashMap<>();
     private final Map<String, Long> roundTripNanos = new ConcurrentHashMap<>();
+    private final Map<String, Integer> unansweredStatuses = new ConcurrentHashMap<>();
     private final LongSupplier wallMillis;
     private volatile @Nullable ClusterLayout layout;
     private volatile @Nullable Pace ownPace;
@@ -94,6 +96,7 @@ public final class Peers {
         boolean was = reachable.remove(node);
         liveDirectories.remove(node);
         roundTripNanos.remove(node);
+        unansweredStatuses.remove(node);
         forgetNonMember(node);
         return was;
     }
@@ -205,6 +208,21 @@ public final class Peers {
     /** Records how long {@code node} has taken to answer a status. */
     public void recordRoundTrip(String node, long nanos) {
         roundTripNanos.compute(node, (same, old) -> reachable.contains(node) ? nanos : null);
+    }
+
+    /** Records whether {@code node} has answered a periodic status. */
+    public void recordAnswer(String node, boolean answered) {
+        unansweredStatuses.compute(
+                node,
+                (same, count) ->
+                        answered || !reachable.contains(node) ? null : Integer.valueOf(count == null ? 1 : count + 1));
+    }
+
+    /**
+     * Returns whether a reachable node keeps ignoring this node, as it does if the network works in one direction only.
+     */
+    public boolean isUnresponsive(String node) {
+        return unansweredStatuses.getOrDefault(node, 0) >= UNANSWERED_LIMIT;
     }
 
     /** Returns the last round trip to {@code node}, or {@link Pace#UNKNOWN}. */

@@ -194,6 +194,8 @@ final class Counters {
         }
 
         CompletableFuture<Boolean> send() {
+            long startNanos = life.now();
+            instance.verdict.check();
             AsyncKeyValueStore store = instance.node.asyncStore();
             CompletableFuture<Long> result = writes
                     ? store.increment(counter.key, 1)
@@ -207,6 +209,9 @@ final class Counters {
                     outcome.refused();
                 } else if (failure != null && !(failure instanceof ElastickvException)) {
                     life.threads.fail(failure);
+                }
+                if (failure != null) {
+                    instance.verdict.callFailed(startNanos);
                 }
                 return failure == null;
             });

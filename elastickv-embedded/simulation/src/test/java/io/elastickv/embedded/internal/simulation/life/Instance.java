@@ -23,6 +23,7 @@ import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.memory.SimulatedMemory;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.node.ShardHealth;
 import io.elastickv.embedded.internal.node.replica.NodeParts;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
@@ -103,7 +104,11 @@ final class Instance extends SimulatedProcess {
 
     private final List<ClusterEvent> events = new ArrayList<>();
     private final SlowCopies copies = new SlowCopies(this);
-    private long runsSinceNanos;
+    final VerdictCheck verdict = new VerdictCheck(this);
+
+    /** When the process started, or was last paused or resumed. */
+    long runsSinceNanos;
+
     private @Nullable RaftCore assembled;
 
     /** The answer to a survey that {@link Life.Bug#CUT_USES_AN_OLD_REPORT} repeats. */
@@ -401,6 +406,8 @@ final class Instance extends SimulatedProcess {
                     life.keyLeases.adapt(observed(ports.machine())),
                     ports.snapshots(),
                     ports.listener()));
+        } else if (part instanceof ShardHealth.Patience && life.bug == Life.Bug.VERDICT_COMES_LATE) {
+            return type.cast(new ShardHealth.Patience(7 * SECOND));
         } else if (part instanceof LeasedReads.Limit) {
             return type.cast(life.keyLeases.limit);
         } else if (part instanceof ShardHost && life.bug == Life.Bug.COMMIT_DOES_NOT_WAIT) {

@@ -56,7 +56,8 @@ final class Life {
         WRITE_IGNORES_KEY_HOLDER,
         KEY_LEASE_OUTLIVES_TERM,
         KEY_LEASE_SURVIVES_SPLIT,
-        KEY_LEASE_IGNORES_LOG_TIME
+        KEY_LEASE_IGNORES_LOG_TIME,
+        VERDICT_COMES_LATE
     }
 
     private static final long POLL_NANOS = 500 * MILLI;

@@ -37,6 +37,7 @@ class LifeSimulationTest
                 EvictionScripts,
                 FormationScripts,
                 HandOverScripts,
+                HealthScripts,
                 IdleScripts,
                 KeyLeaseScripts,
                 LaggingSurvivorScripts,

@@ -69,6 +69,11 @@ public final class VirtualNetwork {
         cuts.add(List.of(other, one));
     }
 
+    /** Drops the frames in one direction only. */
+    public void cutOneWay(String from, String to) {
+        cuts.add(List.of(from, to));
+    }
+
     public void heal() {
         cuts.clear();
         sides.clear();

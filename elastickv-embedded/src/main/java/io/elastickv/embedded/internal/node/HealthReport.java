@@ -1,0 +1,124 @@
+package io.elastickv.embedded.internal.node;
+
+import io.elastickv.api.NodeInfo;
+import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.shared.MeetingStore;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The problems that a node sees at one moment, from which every display of its health follows (ADR 0103). */
+final class HealthReport {
+
+    private static final int MAX_LISTED = 8;
+
+    private final ServiceContext context;
+    private final List<NodeInfo> nodes;
+    private final List<ShardInfo> shards = new ArrayList<>();
+    private final Map<ShardOutage, Set<Integer>> outages = new EnumMap<>(ShardOutage.class);
+    private final ShardHealth health;
+
+    HealthReport(ServiceContext context, ShardHealth health, List<NodeInfo> nodes) {
+        this.context = context;
+        this.nodes = nodes;
+        this.health = health;
+        RouteTable table = context.router().table();
+        if (table != null) {
+            for (ShardRoute route : table.shards()) {
+                String leader = route.leader();
+                ShardOutage outage = health.outageOf(route, leader);
+                shards.add(info(table, route, leader, outage));
+                if (outage != null) {
+                    outages.computeIfAbsent(outage, unused -> new TreeSet<>()).add(route.id());
+                }
+            }
+        }
+    }
+
+    static ShardInfo info(RouteTable table, ShardRoute route, @Nullable String leader, @Nullable ShardOutage outage) {
+        ShardInfo.State stopped =
+                outage == ShardOutage.REPLICA_FAILED ? ShardInfo.State.FAILED : ShardInfo.State.NO_LEADER;
+        return new ShardInfo(
+                route.id(),
+                table.slotsOf(route),
+                route.epoch(),
+                route.replicas(),
+                Optional.ofNullable(leader),
+                route.term(),
+                outage == null ? ShardInfo.State.SERVING : stopped);
+    }
+
+    List<ShardInfo> shards() {
+        return shards;
+    }
+
+    /** See {@link io.elastickv.api.ClusterStatus#problems}. */
+    List<String> problems() {
+        String self = context.config().name();
+        List<String> problems = new ArrayList<>();
+        if (shards.isEmpty()) {
+            problems.add("The cluster has not formed yet, or this node has not reached it.");
+        }
+        outages.forEach((outage, ids) ->
+                problems.add("Shards that are not serving: " + listed(ids) + ". " + outage.explanation));
+        ShardRoute catalog = context.router().route(Catalog.GROUP);
+        if (catalog != null && catalog.leader() == null) {
+            problems.add("No leader is known for the cluster's metadata, so the cluster cannot repair itself.");
+        }
+        namesOf(node -> !health.reaches(node))
+                .ifPresent(names -> problems.add("Nodes that " + self + " cannot reach: " + names + "."));
+        namesOf(node -> "false".equals(node.attributes().get(Peers.MEETS)))
+                .ifPresent(names -> problems.add("Nodes that cannot reach the meeting place: " + names + "."));
+        namesOf(node -> context.router().fullNodes().contains(node.name()))
+                .ifPresent(names ->
+                        problems.add("Nodes that are full: " + names + ". Their shards refuse writes that add data."));
+        if (health.callsKeepFailing()) {
+            problems.add("Calls on " + self
+                    + " have timed out or were refused in the last seconds. Their exceptions give the reason.");
+        }
+        return List.copyOf(problems);
+    }
+
+    /**
+     * See {@link io.elastickv.api.ClusterStatus#outage}. A node with a volume stays ready, because a StatefulSet starts
+     * no missing member while another member is unready. A missing leader is left to the watch for lost majorities,
+     * which outwaits an election.
+     */
+    Optional<String> outage() {
+        boolean unready = context.config().deployment().disposable()
+                && !shards.isEmpty()
+                && shards.stream()
+                        .allMatch(shard -> shard.leader().isPresent() && shard.state() == ShardInfo.State.NO_LEADER);
+        return unready ? Optional.of(String.join(" ", problems())) : Optional.empty();
+    }
+
+    /** See {@link io.elastickv.api.ClusterStatus#meetingPlace}. */
+    Optional<String> meetingPlace() {
+        return Optional.ofNullable(context.config().deployment().meetingPlace())
+                .map(MeetingStore::describe)
+                .or(() -> namesOf(node -> node.attributes().containsKey(Peers.MEETS))
+                        .map(names -> "configured on " + names));
+    }
+
+    private Optional<String> namesOf(Predicate<NodeInfo> selected) {
+        List<String> names = nodes.stream().filter(selected).map(NodeInfo::name).toList();
+        return names.isEmpty() ? Optional.empty() : Optional.of(listed(names));
+    }
+
+    private static String listed(Collection<?> all) {
+        return all.stream().limit(MAX_LISTED).map(Object::toString).collect(Collectors.joining(", "))
+                + (all.size() > MAX_LISTED ? " and " + (all.size() - MAX_LISTED) + " more" : "");
+    }
+}
