@@ -6,7 +6,9 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.TraceHeaders;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;
@@ -35,6 +37,7 @@ final class ObservedCall {
     final TracePosition caller;
     private final MapTags tags;
     private final String operation;
+    private final CallWait wait = new CallWait();
 
     /** The headers that this call sends. Only the caller's thread uses this field. */
     private @Nullable Map<String, String> headers;
@@ -165,12 +168,14 @@ final class ObservedCall {
     /** Calls the node on the caller's thread, and ends this call if the node throws. Every request passes here. */
     <T, E extends Throwable> T invoke(Observation.CheckedCallable<T, E> delegate) throws E {
         Map<String, String> previous = headers == null ? null : TraceHeaders.swap(headers);
+        CallWait enclosing = CallWait.swap(wait);
         try {
             return delegate.call();
         } catch (Throwable e) {
             end(e);
             throw e;
         } finally {
+            CallWait.swap(enclosing);
             if (previous != null) {
                 TraceHeaders.swap(previous);
             }
@@ -203,6 +208,10 @@ final class ObservedCall {
             return;
         }
         ended = true;
+        WaitCause waitedFor = wait.cause();
+        if (waitedFor != null) {
+            annotate("elastickv.waited_for", waitedFor.label());
+        }
         Throwable cause = failure == null ? null : Futures.cause(failure);
         String outcome = cause == null ? "ok" : cause instanceof NotAppliedException ? "not_applied" : "unknown";
         for (Observation observation : observations) {

@@ -115,7 +115,8 @@ public final class Router implements Routes {
         this.upgradeDelay = new UpgradeDelay(self, rpc, scheduler::nanoTime);
         this.versions = new VersionGate(self, maxOperations, scheduler, upgradeDelay);
         this.jitter = jitter;
-        this.slowCalls = new SlowCalls(self, this, scheduler::nanoTime, () -> isActive(ClusterFeature.WAIT_CAUSES));
+        this.slowCalls =
+                new SlowCalls(self, this::table, scheduler::nanoTime, () -> isActive(ClusterFeature.WAIT_CAUSES));
         this.scheduler = scheduler;
         this.outcomes = new CallOutcomes(scheduler::nanoTime);
         this.admission = new Admission(maxOperations, maxBytes);

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,14 +41,18 @@ public final class SlowCalls {
     final WaitHistory history = new WaitHistory();
 
     private final String self;
-    private final Routes routes;
+    private final Supplier<@Nullable RouteTable> routes;
     private final LongSupplier clock;
     private final BooleanSupplier leadersAnswerProbes;
     private final Map<WaitCause, Line> lastLines = new EnumMap<>(WaitCause.class);
     private long probeWindow;
     private int probes;
 
-    SlowCalls(String self, Routes routes, LongSupplier clock, BooleanSupplier leadersAnswerProbes) {
+    SlowCalls(
+            String self,
+            Supplier<@Nullable RouteTable> routes,
+            LongSupplier clock,
+            BooleanSupplier leadersAnswerProbes) {
         this.self = self;
         this.routes = routes;
         this.clock = clock;
@@ -113,7 +118,7 @@ public final class SlowCalls {
         }
 
         private @Nullable ShardClient client() {
-            RouteTable table = routes.table();
+            RouteTable table = routes.get();
             return table == null || slot == ANY_SLOT ? null : table.ofSlot(slot).client();
         }
     }

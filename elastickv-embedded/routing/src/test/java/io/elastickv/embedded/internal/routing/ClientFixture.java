@@ -141,7 +141,7 @@ public final class ClientFixture implements AutoCloseable {
                 new Routes() {
                     @Override
                     public SlowCalls slowCalls() {
-                        return new SlowCalls("client", this, System::nanoTime, () -> false);
+                        return new SlowCalls("client", this::table, System::nanoTime, () -> false);
                     }
 
                     @Override
