@@ -86,9 +86,10 @@ class QuietStartIT {
 
     private List<String> infoLines() {
         synchronized (log) {
-            // On a busy machine, a node may start late, and the other nodes correctly log that.
+            // On a busy machine, a node may start late or a request may be slow, and the nodes correctly log that.
             return log.list.stream()
                     .filter(event -> event.getLevel() == Level.INFO)
+                    .filter(event -> !event.getLoggerName().equals("io.elastickv.slow"))
                     .map(ILoggingEvent::getFormattedMessage)
                     .filter(line -> !line.matches(".*(in no cluster yet|not reachable|reachable again).*"))
                     .toList();
