@@ -234,6 +234,7 @@ final class AnswerHandler {
 
     private void retry(ShardOperation operation, Status status, @Nullable String hint) {
         failures.note(operation, status, client.lastAsked());
+        operation.ownCause = WaitCause.OTHER;
         String leader = client.route().leader();
         // Retry immediately only if the responding node has named a different node as the leader. A node that names
         // itself is an overloaded leader.

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -257,6 +258,7 @@ final class Attempts {
 
     /** Prepares the repetition of an attempt that has timed out. A late result still completes the operation. */
     void abandon(ShardOperation operation) {
+        operation.ownCause = WaitCause.OTHER;
         operation.attemptPending = false;
         operation.currentAttempt++;
         if (operation instanceof ShardOperation.Write write) {

@@ -178,7 +178,9 @@ final class RoutedCall {
                 return;
             }
             String leader = node.routes.leaderOf(slot);
-            if ((leader == null || leader.equals(target)) && node.peers.reaches(target)) {
+            // The first, early check only looks for the cause of the delay. A former leader may still answer.
+            if (delayNanos < LEADER_CHECK_NANOS
+                    || ((leader == null || leader.equals(target)) && node.peers.reaches(target))) {
                 measurement.overdue();
                 watchLeader(copy, target, LEADER_CHECK_NANOS);
             } else {
