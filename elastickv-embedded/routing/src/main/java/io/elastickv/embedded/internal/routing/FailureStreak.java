@@ -29,7 +29,11 @@ public final class FailureStreak {
         Span before = span;
         boolean continues =
                 before != null && startNanos - before.lastNanos < MEMORY_NANOS && startNanos - before.firstNanos > 0;
-        span = new Span(before != null && continues ? before.firstNanos : startNanos, nowNanos);
+        try {
+            span = new Span(before != null && continues ? before.firstNanos : startNanos, nowNanos);
+        } catch (OutOfMemoryError ignored) {
+            // The caller must still receive the failure.
+        }
     }
 
     void end() {

@@ -41,8 +41,12 @@ public final class Latencies {
 
     /** Records a request that ends now. */
     void add(long startNanos) {
-        long nowNanos = clock.getAsLong();
-        windowAt(nowNanos).counts.incrementAndGet(bucketOf(nowNanos - startNanos));
+        try {
+            long nowNanos = clock.getAsLong();
+            windowAt(nowNanos).counts.incrementAndGet(bucketOf(nowNanos - startNanos));
+        } catch (OutOfMemoryError ignored) {
+            // The request must still be completed.
+        }
     }
 
     private Window windowAt(long nowNanos) {

@@ -590,6 +590,10 @@ public final class Router implements Routes {
                 return;
             } catch (RejectedExecutionException e) {
                 failure = new UnavailableException("node " + self + " is closed", e);
+            } catch (OutOfMemoryError e) {
+                // An operation that is counted forever would make the shard look silent whenever it is idle.
+                operation.stopAwaitingShard();
+                throw e;
             }
         }
         admission.release(operation);

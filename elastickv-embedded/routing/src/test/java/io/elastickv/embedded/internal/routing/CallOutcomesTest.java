@@ -1,9 +1,15 @@
 package io.elastickv.embedded.internal.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CallOutcomesTest {
@@ -28,6 +34,40 @@ class CallOutcomesTest {
         now += Latencies.WINDOW_NANOS;
         assertThat(outcomes.reads.quantile(0.5)).isEmpty();
         assertThatThrownBy(() -> outcomes.reads.quantile(99)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void aLongScanDoesNotMakeItsShardSilent() {
+        ShardRoute shard = new ShardRoute(0, 1, List.of(new SlotRange(0, 16_383)), List.of("n0"));
+        outcomes.observe(shard, admitted(new Query.Scan(0, 10)));
+        assertThat(shard.reads.silentNanos(now + 5 * SECOND)).isZero();
+        outcomes.observe(shard, admitted(new Query.Get(new byte[1])));
+        assertThat(shard.reads.silentNanos(now + 5 * SECOND)).isEqualTo(5 * SECOND);
+    }
+
+    private ShardOperation admitted(Query query) {
+        ShardOperation read = new ShardOperation.Read(0, null, query, 0, now, now + 60 * SECOND, new Completion<>() {
+            @Override
+            public void success(QueryResult result) {}
+
+            @Override
+            public void failure(ElastickvException failure) {}
+        });
+        read.admittedBytes = 1;
+        return read;
+    }
+
+    @Test
+    void aShortageOfMemoryLosesOnlyTheSample() {
+        long start = now;
+        Latencies latencies = new Latencies(() -> {
+            if (now != start) {
+                throw new OutOfMemoryError("planted");
+            }
+            return now;
+        });
+        now++;
+        assertThatCode(() -> latencies.add(start)).doesNotThrowAnyException();
     }
 
     @Test
