@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.function;
 
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
@@ -40,6 +41,11 @@ final class FunctionRoutes {
                 && request.keys().stream().anyMatch(key -> KeySlot.of(key) != first)
                 && leaderOf(MEETING_SLOT) != null;
         return meets ? MEETING_SLOT : first;
+    }
+
+    /** Counts a failed call toward the node's health. */
+    void noteFailure(ElastickvException failure, long startNanos) {
+        router.outcomes().failures.add(failure, startNanos, router.scheduler().nanoTime());
     }
 
     void noteContention(String function) {

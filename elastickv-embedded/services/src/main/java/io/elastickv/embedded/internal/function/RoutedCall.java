@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.function;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
@@ -256,6 +257,9 @@ final class RoutedCall {
     }
 
     private void fail(Throwable failure) {
+        if (failure instanceof ElastickvException known) {
+            node.routes.noteFailure(known, beganNanos);
+        }
         result.completeExceptionally(
                 inDoubt && !(failure instanceof OutcomeUnknownException)
                         ? new OutcomeUnknownException(

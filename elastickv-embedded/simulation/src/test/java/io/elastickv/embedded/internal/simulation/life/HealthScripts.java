@@ -3,8 +3,10 @@ package io.elastickv.embedded.internal.simulation.life;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.Automation;
+import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterStatus;
 import io.elastickv.api.ClusterStatus.Health;
 import io.elastickv.embedded.MeetingPlaceWait;
@@ -110,6 +112,23 @@ interface HealthScripts {
     @Test
     default void theVerdictShowsLostRequestsToAHealthyLeader() {
         Scripts.script(HealthScripts::loseWrites);
+    }
+
+    @Test
+    default void theVerdictShowsFailingFunctionCalls() {
+        Scripts.script(life -> {
+            life.settings = builder -> builder.requestTimeout(Duration.ofSeconds(5));
+            List<Instance> all = startIdleWithClient(life, 1);
+            Instance client = all.get(1);
+            Bytes key = Bytes.utf8("key");
+            life.messages.failingMethods = Set.of(RpcMethods.CALL_FUNCTION);
+            client.tell(node -> assertThatThrownBy(
+                            () -> client.join(node.functions().callAsync("f", key, key)))
+                    .hasMessageContaining("cannot be reached"));
+            assertVerdict(List.of(client), Health.DEGRADED, "have timed out");
+            life.messages.failingMethods = Set.of();
+            assertRecovers(life, all);
+        });
     }
 
     @Test
