@@ -33,6 +33,17 @@ import org.jspecify.annotations.Nullable;
 final class ObservedCall {
 
     static final String MESSAGES = "elastickv.messages";
+    static final String COORDINATION = "elastickv.coordination.calls";
+
+    /** Stands for an exception whose message may contain the name of a lock, which can be the key of a map. */
+    private static final class CoordinationException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        CoordinationException(Throwable original) {
+            super(original.getClass().getName());
+            setStackTrace(original.getStackTrace());
+        }
+    }
 
     final TracePosition caller;
     private final MapTags tags;
@@ -216,7 +227,9 @@ final class ObservedCall {
         String outcome = cause == null ? "ok" : cause instanceof NotAppliedException ? "not_applied" : "unknown";
         for (Observation observation : observations) {
             if (cause != null) {
-                observation.error(cause);
+                boolean mayNameKey =
+                        COORDINATION.equals(observation.getContext().getName()) && cause.getMessage() != null;
+                observation.error(mayNameKey ? new CoordinationException(cause) : cause);
             }
             observation.lowCardinalityKeyValue("outcome", outcome).stop();
         }

@@ -252,7 +252,7 @@ record ObservingProxy(
     /** Waits, scans and messages have their own timers, because they would distort the latency of the store's calls. */
     private void start(ObservedCall call, Method method, Object[] arguments) {
         if (coordinates()) {
-            call.start("elastickv.coordination.calls", null);
+            call.start(ObservedCall.COORDINATION, null);
         } else if (target instanceof MemberCall) {
             call.sends(Kind.CLIENT);
             call.start(ObservedCall.MESSAGES, null);

@@ -107,6 +107,17 @@ class TracesIT {
     }
 
     @Test
+    void theSpanOfAFailedLockCallDoesNotRevealTheKey() {
+        FencedLock lock = node.map("unheld", Codecs.utf8(), Codecs.utf8()).lockFor("private");
+        assertThatThrownBy(lock::unlock)
+                .isInstanceOf(IllegalMonitorStateException.class)
+                .hasMessageContaining("private");
+        SpanData span = spans.named("elastickv lock.unlock");
+        assertThat(span.getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
+        assertThat(span.toString()).contains("IllegalMonitorStateException").doesNotContain("private");
+    }
+
+    @Test
     void aWaitEndsWithItsGrantAndItsStagesContinueTheTrace() throws Exception {
         var map = node.map("stages", Codecs.utf8(), Codecs.utf8()).async();
         Grant held = remote.coordination().mutex("stages").acquire();
