@@ -90,7 +90,7 @@ final class StatusPageBrowserIT {
                         .drivesPlacement()
                         .durability(Durability.MEMORY)
                         .requestTimeout(TIMEOUT)
-                        .customize((i, builder) -> builder.spreadLoad(LoadSpreading.WHEN_UNEVEN))
+                        .customize((i, builder) -> builder.machine("host-1").spreadLoad(LoadSpreading.WHEN_UNEVEN))
                         .start();
                 StatusServer server = StatusServer.start(cluster.node(0), 0)) {
             browser = started;
