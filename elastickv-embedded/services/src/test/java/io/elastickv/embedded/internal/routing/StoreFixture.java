@@ -187,7 +187,8 @@ public final class StoreFixture implements AutoCloseable {
             group.start();
             group.leadership().campaign();
         }));
-        assertThat(handlers.keySet()).containsExactlyInAnyOrder(RpcMethods.WRITE, RpcMethods.READ);
+        assertThat(handlers.keySet())
+                .containsExactlyInAnyOrder(RpcMethods.WRITE, RpcMethods.READ, RpcMethods.WAIT_CAUSE);
     }
 
     @Override
