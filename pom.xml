@@ -116,6 +116,7 @@
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>
         <archunit.version>1.5.0</archunit.version>
+        <lincheck.version>3.7</lincheck.version>
         <jimfs.version>1.3.2</jimfs.version>
         <guava-testlib.version>33.8.0-jre</guava-testlib.version>
         <reactive-streams.version>1.0.4</reactive-streams.version>

@@ -28,6 +28,7 @@
         <module>../lifecycle</module>
         <module>../test-support</module>
         <module>../simulation</module>
+        <module>../race-tests</module>
         <module>../cluster-tests</module>
     </modules>
 
