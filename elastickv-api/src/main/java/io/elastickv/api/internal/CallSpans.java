@@ -1,6 +1,5 @@
 package io.elastickv.api.internal;
 
-import io.elastickv.api.ElastickvNode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +16,7 @@ public interface CallSpans {
     }
 
     /** Returns the spans of an adapter that keeps its entries in the given map. */
-    static CallSpans of(ElastickvNode node, String adapter, String map) {
+    static CallSpans of(Object node, String adapter, String map) {
         return node instanceof Provider provider ? provider.spans(adapter, map) : new CallSpans() {};
     }
 
