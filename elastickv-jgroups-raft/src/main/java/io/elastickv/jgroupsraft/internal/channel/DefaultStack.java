@@ -62,7 +62,7 @@ final class DefaultStack extends OwnedStack {
         tcp.onOutdated(outdated);
         transport = tcp;
         SeedDiscovery discovery = new SeedDiscovery(node, network.contacts(), own, tcp::isUnreachable);
-        MERGE3 merge = new MERGE3().setMinInterval(150).setMaxInterval(400).setCheckInterval(700);
+        MERGE3 merge = new SteadyMerge().setMinInterval(150).setMaxInterval(400).setCheckInterval(700);
         FD_ALL3 heartbeats =
                 new FD_ALL3().setTimeout(silenceMillis).setInterval(silenceMillis / HEARTBEATS_PER_SILENCE);
         VERIFY_SUSPECT2 verify = new VERIFY_SUSPECT2().setTimeout(200);

@@ -34,6 +34,7 @@ import javax.net.ssl.SSLContext;
 import org.jgroups.BytesMessage;
 import org.jgroups.EmptyMessage;
 import org.jgroups.logging.Slf4jLogImpl;
+import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.stack.IpAddress;
 import org.jgroups.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -139,6 +140,21 @@ class DefaultStackTest {
         awaitTogether(a, b, c);
         assertThat(a.echo("b", HELLO)).isEqualTo(HELLO);
         assertThat(c.echo("a", HELLO)).isEqualTo(HELLO);
+    }
+
+    @Test
+    void theSidesMergeAlthoughTheirCoordinatorsHaveDiscardedAnOutdatedView() {
+        firstIsCutOff.set(true);
+        Endpoint a = start("a", 0);
+        Endpoint b = start("b", 1);
+        for (Endpoint alone : List.of(a, b)) {
+            awaitTogether(alone);
+            // A coordinator makes this call if the result of a merge arrives after another view change.
+            GMS membership = alone.top.getProtocolStack().findProtocol(GMS.class);
+            membership.castViewChangeAndSendJoinRsps(membership.view(), null, List.of(), null, null);
+        }
+        firstIsCutOff.set(false);
+        awaitTogether(a, b);
     }
 
     @Test
