@@ -92,7 +92,18 @@ public final class Identities {
     /** Returns whether {@code id} is a former directory of {@code node} that has been replaced. */
     public boolean isReplaced(String node, String id) {
         ClusterLayout known = layout;
-        return known != null && !id.equals(known.nodeIdOf(node)) && known.knows(node, id);
+        if (known == null || !known.knows(node, id)) {
+            return false;
+        }
+        String newest = known.nodeIdOf(node);
+        if (newest == null) {
+            // A removal replaces no directory. The node may have joined again, and be the only one that knows it.
+            newest = known.replacements().stream()
+                    .filter(one -> one.node().equals(node))
+                    .map(DirectoryReplacement::nodeId)
+                    .reduce(id, (older, newer) -> newer);
+        }
+        return !id.equals(newest);
     }
 
     /**

@@ -85,6 +85,19 @@ class IdentitiesTest {
     }
 
     @Test
+    void theLastDirectoryOfARemovedNodeIsNotReplacedUnlessItWasAbandoned() {
+        identities.formed(LAYOUT);
+        identities.abandon(List.of("n3"));
+        identities.roster(new ClusterLayout.Roster(5, LAYOUT.members().subList(0, 1)));
+        assertThat(identities.isReplaced("n2", "bbbbbbbb")).isFalse();
+        assertThat(identities.isReplaced("n3", "cccccccc")).isTrue();
+
+        identities.mergeReplacements(List.of(new DirectoryReplacement("n2", 5, "dddddddd")));
+        assertThat(identities.isReplaced("n2", "bbbbbbbb")).isTrue();
+        assertThat(identities.isReplaced("n2", "dddddddd")).isFalse();
+    }
+
+    @Test
     void whoeverHearsThatItWasReplacedStops() {
         identities.formed(LAYOUT);
         assertThat(identities.mergeReplacements(List.of())).isFalse();
