@@ -100,7 +100,7 @@ final class DrainRule extends PlanRule {
     }
 
     private static double weight(PlanningPass planning, int node) {
-        if (planning.isSlow(node)) {
+        if (planning.nodes.isSlow(node)) {
             return Double.POSITIVE_INFINITY;
         }
         return planning.loaded ? planning.nodes.load[node] : planning.nodes.leaders[node];

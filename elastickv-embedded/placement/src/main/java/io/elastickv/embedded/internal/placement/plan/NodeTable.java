@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -73,12 +74,14 @@ final class NodeTable {
     final boolean anyDoubtful;
 
     private final NodeState[] states;
+    private final Set<String> slowNodes;
     private final boolean[] up;
     private final boolean[] lost;
     private final boolean[] draining;
     private final Map<String, Integer> byName;
 
-    NodeTable(List<NodeState> nodes, PlanSettings settings, long now) {
+    NodeTable(List<NodeState> nodes, Set<String> slowNodes, PlanSettings settings, long now) {
+        this.slowNodes = slowNodes;
         List<NodeState> sorted = new ArrayList<>(nodes);
         sorted.sort(Comparator.comparing(NodeState::name));
         size = sorted.size();
@@ -216,7 +219,7 @@ final class NodeTable {
      * active nodes. The sum includes nodes that are draining or temporarily unreachable, because the active nodes will
      * eventually have to take over their work.
      */
-    double mean(double[] metric) {
+    double meanOfAll(double[] metric) {
         double sum = 0;
         for (int i = 0; i < size; i++) {
             if (!lost[i]) {
@@ -224,5 +227,26 @@ final class NodeTable {
             }
         }
         return activeCount == 0 ? 0 : sum / activeCount;
+    }
+
+    /**
+     * Returns the mean of a metric that depends on leaderships. Slow nodes lead nothing and must not lower the mean.
+     * Otherwise all other nodes would seem overloaded, and would exchange leaderships whenever their loads fluctuate.
+     */
+    double mean(double[] metric) {
+        double mean = meanOfAll(metric);
+        double unused = 0;
+        int takers = activeCount;
+        for (int i = 0; i < size && !slowNodes.isEmpty(); i++) {
+            if (active[i] && isSlow(i) && metric[i] < mean) {
+                unused += mean - metric[i];
+                takers--;
+            }
+        }
+        return takers == 0 ? mean : mean + unused / takers;
+    }
+
+    boolean isSlow(int node) {
+        return slowNodes.contains(name(node));
     }
 }

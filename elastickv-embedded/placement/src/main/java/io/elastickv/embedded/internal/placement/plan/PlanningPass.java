@@ -20,7 +20,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -80,16 +79,14 @@ final class PlanningPass {
     /** The number of leadership transfers that the budget for the current minute still allows for balancing. */
     private int transfersLeft;
 
-    private final Set<String> slowNodes;
     private final List<Plan.Step> steps = new ArrayList<>();
     private final Map<String, Plan.NotDone> notDone = new LinkedHashMap<>();
 
     PlanningPass(CatalogView catalog, Loads loads, long now) {
         this.settings = catalog.settings();
         this.now = now;
-        this.slowNodes = loads.slowNodes();
         this.running = catalog.running();
-        this.nodes = new NodeTable(catalog.nodes(), settings, now);
+        this.nodes = new NodeTable(catalog.nodes(), loads.slowNodes(), settings, now);
         this.shards = new ShardTable(catalog, loads, nodes);
         this.votes = new Votes(this, catalog.keepsLearners());
         this.domains = new Domains(this);
@@ -342,13 +339,9 @@ final class PlanningPass {
         return shards.leader[shard] != NodeTable.UNKNOWN;
     }
 
-    boolean isSlow(int node) {
-        return slowNodes.contains(nodes.name(node));
-    }
-
     /** Returns whether replica {@code i} can take the leadership, and would keep it. */
     boolean couldLead(int shard, int i) {
-        return isReadyVoter(shard, i) && !isSlow(shards.node(shard, i));
+        return isReadyVoter(shard, i) && !nodes.isSlow(shards.node(shard, i));
     }
 
     /** Returns whether replica {@code i} is a voter that has caught up and is on an active node. */

@@ -45,7 +45,7 @@ final class ReplicaBalance extends PlanRule {
         super(Rule.COUNT_BALANCE, planning);
         this.balance = planning.settings.balance();
         this.count = nodes.replicas;
-        this.mean = nodes.mean(count);
+        this.mean = nodes.meanOfAll(count);
     }
 
     void apply() {

@@ -92,7 +92,7 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             boolean elastic = spreading.involves(n) && nodes.load[n] >= LEAST_ELASTIC * mean;
             room[n] = bySlots || (loads.hasReported(nodes.name(n)) && (elastic || !(use[n] > roomy)));
-            room[n] &= !loads.slowNodes().contains(nodes.name(n));
+            room[n] &= !nodes.isSlow(n);
             open += room[n] && nodes.active[n] ? 1 : 0;
         }
         boolean none = true;

@@ -23,7 +23,7 @@ final class Targets {
         this.planning = planning;
         this.nodes = planning.nodes;
         this.shards = planning.shards;
-        this.meanReplicas = Math.max(1e-9, nodes.mean(nodes.replicas));
+        this.meanReplicas = Math.max(1e-9, nodes.meanOfAll(nodes.replicas));
     }
 
     /**

@@ -127,6 +127,21 @@ final class PlannerTest {
     }
 
     @Test
+    void aSlowNodeDoesNotMakeTheOthersSeemOverloaded() {
+        nodes("a", "b", "c");
+        slow = Set.of("c");
+        for (int id = 0; id < 40; id += 2) {
+            shard(id, "a", "b", "c");
+            load(id, 530, 530);
+            shard(id + 1, "b", "a", "c");
+            load(id + 1, 470, 470);
+        }
+        assertThat(operations()).isEmpty();
+        shards.stream().filter(shard -> shard.id() % 2 == 0).forEach(shard -> load(shard.id(), 900, 900));
+        assertThat(operations()).isNotEmpty();
+    }
+
+    @Test
     void aSlowNodeIsTheLastChoiceInADrain() {
         nodes("a", "b", "c");
         shard(1, "a", "b", "c");
