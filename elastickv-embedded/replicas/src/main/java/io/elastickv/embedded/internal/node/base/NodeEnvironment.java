@@ -53,6 +53,11 @@ public class NodeEnvironment extends Environment {
         return NodeLogOptions.readBootId();
     }
 
+    /** Reads the clock that measures the work of applying a command. In a simulation, work takes no virtual time. */
+    public long workNanos() {
+        return System.nanoTime();
+    }
+
     /** Returns the fraction of the processors that is in use. */
     public double processorUse() {
         return Processors.inUse();

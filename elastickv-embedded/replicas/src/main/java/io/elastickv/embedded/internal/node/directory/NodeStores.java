@@ -14,7 +14,6 @@ import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
-import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,11 +34,11 @@ public final class NodeStores implements AutoCloseable {
     /** The memory of the disk storage if the operating system reveals no limit. */
     private static final long DEFAULT_MEMORY_BYTES = 256L << 20;
 
-    private final StorageKind memory;
+    private final NodeConfig config;
     private final @Nullable DiskStorage disk;
 
-    private NodeStores(StorageKind memory, @Nullable DiskStorage disk) {
-        this.memory = memory;
+    private NodeStores(NodeConfig config, @Nullable DiskStorage disk) {
+        this.config = config;
         this.disk = disk;
     }
 
@@ -57,11 +56,11 @@ public final class NodeStores implements AutoCloseable {
                 boolean recorded = ClusterFeature.SECOND_DISK_FORMAT.isIn(VersionFile.check(directory));
                 DiskStorage disk = DiskStorage.provider().open(config.name(), working, memoryBytes(config));
                 disk.useSecondFormatWhen(() -> recorded || isActive.test(ClusterFeature.SECOND_DISK_FORMAT));
-                return new NodeStores(config.engine(), disk);
+                return new NodeStores(config, disk);
             }
             checkConvertible(directory.resolve(DataDirectory.CHECKPOINTS));
             FileTrees.delete(working);
-            return new NodeStores(config.engine(), null);
+            return new NodeStores(config, null);
         } catch (IOException | UncheckedIOException | StorageException e) {
             throw new IllegalStateException(
                     "dataDirectory = " + directory + ": " + e.getMessage()
@@ -107,10 +106,12 @@ public final class NodeStores implements AutoCloseable {
 
     /** Creates an empty state machine. The catalog is small and read on event loops, so it always stays in memory. */
     public ShardStateMachine newMachine(int group, long epoch, SlotRanges slots) {
-        return disk == null || group == Catalog.GROUP
-                ? ShardStateMachine.create(group, epoch, slots, memory, StorageOptions.DEFAULTS)
+        ShardStateMachine machine = disk == null || group == Catalog.GROUP
+                ? ShardStateMachine.create(group, epoch, slots, config.engine(), StorageOptions.DEFAULTS)
                 : new ShardStateMachine(
                         group, epoch, slots, disk.newStore(slots.first(), slots.last()), SessionLimits.FIRST);
+        machine.meter().timeWith(config.environment()::workNanos);
+        return machine;
     }
 
     @Override

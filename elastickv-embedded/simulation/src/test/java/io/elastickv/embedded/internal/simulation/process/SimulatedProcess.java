@@ -68,6 +68,7 @@ public class SimulatedProcess extends NodeEnvironment {
     private long distanceNanos;
     private long diskNanos;
     private long throttledNanos;
+    private long workNanos;
 
     /** Creates a process whose files are below {@code temporary}, and whose wall clock has the given error. */
     public SimulatedProcess(
@@ -402,6 +403,13 @@ public class SimulatedProcess extends NodeEnvironment {
     @Override
     public String hostName() {
         return host;
+    }
+
+    /** Every command seems to take the same time, so the speed of the real machine cannot affect the planner. */
+    @Override
+    public long workNanos() {
+        workNanos += 8 * MICRO;
+        return workNanos;
     }
 
     @Override

@@ -48,7 +48,7 @@ public final class LoadMeter {
 
     private static final long MAX_NANOS_PER_BYTE = 50;
 
-    private final LongSupplier nanoClock;
+    private LongSupplier nanoClock;
     private volatile SlotCounters counters;
     private volatile @Nullable HotSlots hot;
     /**
@@ -118,6 +118,11 @@ public final class LoadMeter {
         this.lastWrites = new long[size + 1];
         this.reads = new double[size];
         this.writes = new double[size];
+    }
+
+    /** Replaces the clock that times the commands. Must be called before the meter is shared. */
+    public void timeWith(LongSupplier clock) {
+        nanoClock = clock;
     }
 
     // ---- counting
