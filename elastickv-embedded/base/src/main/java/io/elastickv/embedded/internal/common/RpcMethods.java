@@ -155,7 +155,7 @@ public final class RpcMethods {
     /** Calls or checks a member of the list of members, possibly by way of the receiver. */
     public static final int MEMBER = 80;
 
-    /** Asks a shard's leader what delays the shard's requests. */
+    /** Asks a shard's leader why the shard's requests are slow. */
     public static final int WAIT_CAUSE = 81;
 
     /** Exchanges the policy for evicting Redis keys, and asks how long keys have been unused. */

@@ -147,7 +147,7 @@ public enum ClusterFeature {
     /** Slow nodes give up their leaderships, which an older planner would give back. */
     SLOW_NODES(6),
 
-    /** Leaders tell other nodes what delays their requests. */
+    /** Leaders tell other nodes why their requests are slow. */
     WAIT_CAUSES(6),
 
     /** Idle nodes ping only their neighbors, and send an unchanged status in turns. */

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.shared;
 
 import java.util.Arrays;
 
-/** What a slow call has waited for. The labels appear in spans and in messages between nodes, and must not change. */
+/** The cause of a slow call. The labels appear in spans and in messages between nodes, and must not change. */
 public enum WaitCause {
     LEADER("leader", "waited for a leader. Check that a majority of the nodes is running and reachable"),
     LOCK("lock", "waited for a lock. Check how long other callers hold locks or run transactions"),

@@ -95,7 +95,7 @@ public interface Replica {
         return false;
     }
 
-    /** Returns what keeps this leader from applying its entries up to {@code index}, or null if nothing does. */
+    /** Returns the reason why this leader cannot apply its entries up to {@code index} yet, or null. */
     default @Nullable WaitCause waitCause(long index) {
         ReplicaStatus status = status();
         if (status.commitIndex() >= index) {

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What this node knows about the owners of slots without sending a request. The answers may be stale. Thread-safe. */
+/** Looks up the owners of slots without sending a request. The answers may be stale. Thread-safe. */
 public final class KnownShards {
     private final Router router;
 

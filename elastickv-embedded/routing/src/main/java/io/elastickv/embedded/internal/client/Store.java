@@ -144,7 +144,7 @@ public final class Store {
         return router.fullNodes();
     }
 
-    /** Returns what this node knows about the owners of slots. */
+    /** Returns this node's view of the owners of slots. */
     public KnownShards shards() {
         return new KnownShards(router);
     }

@@ -41,7 +41,7 @@ public final class ServiceGate {
         condition = () -> false;
     }
 
-    /** Returns what a request that this gate has refused must wait for. */
+    /** Returns the cause to report for a request that this gate has refused. */
     WaitCause waitCause() {
         return closed ? WaitCause.LEADER : WaitCause.MEETING_PLACE;
     }

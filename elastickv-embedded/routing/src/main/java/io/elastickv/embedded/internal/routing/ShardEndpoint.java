@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardEndpoint {
 
-    /** An entry that is still pending after this time shows what delays the shard. */
+    /** An entry that is still pending after this time shows why the shard is slow. */
     private static final long OBSERVATION_NANOS = 30_000_000L;
 
     /** Receives the outcome of a query exactly once, on any thread. The methods must not block. */
@@ -173,7 +173,7 @@ public final class ShardEndpoint {
         }
     }
 
-    /** Finds out what delays the requests at this replica, which the caller takes for the leader. */
+    /** Finds out why requests are slow at this replica, which the caller takes for the leader. */
     void findWaitCause(Consumer<WaitCause> reply) {
         EventLoop loop = group.loop();
         LoopDelays.BlockingSync sync = loop.delays().lastLongSync();

@@ -105,7 +105,7 @@ abstract class ShardOperation {
     /** Whether the operation is reported if it is slow. Long polls and the node's own commands are not. */
     boolean expectsPromptAnswer;
 
-    /** What this operation is known to wait for, regardless of the shard's other operations. */
+    /** The known cause of this operation's delay, regardless of the shard's other operations. */
     WaitCause ownCause = WaitCause.OTHER;
 
     /** The observed calls that wait for this operation. A sum of increments can have several. */
@@ -134,7 +134,7 @@ abstract class ShardOperation {
         return this instanceof Write write && (write.maybeApplied || attemptPending);
     }
 
-    /** Ends what {@link CallOutcomes#observe} has begun. This method is idempotent. */
+    /** Ends the observation that {@link CallOutcomes#observe} has begun. This method is idempotent. */
     final void endObservation() {
         stopAwaitingShard();
         if (latencies != null) {

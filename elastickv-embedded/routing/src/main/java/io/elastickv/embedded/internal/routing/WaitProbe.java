@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the leader of one shard what delays the shard, while a request is overdue (ADR 0104). All overdue requests share
+ * Asks the leader of one shard why the shard is slow, while a request is overdue (ADR 0104). All overdue requests share
  * one probe. Must be used on the event loop of the shard's client.
  */
 final class WaitProbe {

@@ -4,9 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a query reads. The description determines which locks block the query, which data is loaded from disk in
- * advance, and for which commands a read under a lease waits. The defaults describe a query that names no keys, such as
- * a scan.
+ * The reads of a query. They determine which locks block the query, which data is loaded from disk in advance, and for
+ * which commands a read under a lease waits. The defaults describe a query that names no keys, such as a scan.
  *
  * <p>The description consists of methods instead of a record, so that the read of one key allocates nothing.
  */
