@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalCluster implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Set<LocalCluster> OPEN = ConcurrentHashMap.newKeySet();
 
     static {
         // By default, Awaitility waits 100 ms before its first check. Most conditions in these tests become true
@@ -63,6 +64,7 @@ public final class LocalCluster implements AutoCloseable {
     private final boolean ownsDirectory;
     private final PartitionedNetwork network = new PartitionedNetwork();
     private final Set<Thread> earlierThreads = elastickvThreads();
+    private final Set<LocalCluster> earlierClusters = Set.copyOf(OPEN);
     private final Map<String, AtomicLong> clockOffsets = new ConcurrentHashMap<>();
     private final List<ElastickvNode> clients = new ArrayList<>();
     private final @Nullable ElastickvNode[] nodes;
@@ -78,6 +80,7 @@ public final class LocalCluster implements AutoCloseable {
         this.crashes = new CompletableFuture<?>[settings.nodes];
         Arrays.fill(crashes, CompletableFuture.completedFuture(null));
         advanceClocks(settings.clockOffset);
+        OPEN.add(this);
     }
 
     /** Configures a test cluster. */
@@ -638,6 +641,7 @@ public final class LocalCluster implements AutoCloseable {
      */
     @Override
     public void close() {
+        OPEN.remove(this);
         network.heal();
         List<ElastickvNode> open;
         synchronized (clients) {
@@ -657,7 +661,10 @@ public final class LocalCluster implements AutoCloseable {
         if (ownsDirectory) {
             delete(directory);
         }
-        assertNoThreadsLeft();
+        // An earlier cluster may have started threads meanwhile. Its own check also covers this cluster's threads.
+        if (earlierClusters.stream().noneMatch(OPEN::contains)) {
+            assertNoThreadsLeft();
+        }
     }
 
     private void closeAfterFailure(RuntimeException failure) {
