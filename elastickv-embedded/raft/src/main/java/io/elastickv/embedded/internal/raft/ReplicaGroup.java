@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -258,7 +259,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         } else if (committed >= index) {
             return null;
         } else if (core.withheldCommits().storedIndex() > committed) {
-            return shipping.withholdsNextEntry() ? WaitCause.MEETING_PLACE : WaitCause.LEASE_HOLDER;
+            return Objects.requireNonNullElse(shipping.waitCause(), WaitCause.LEASE_HOLDER);
         } else if (core.leases().awaitsEarlierTerm()) {
             return WaitCause.LEASE_HOLDER;
         }

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.WithheldCommits;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -118,9 +119,14 @@ public final class ShippingGate {
         return limit;
     }
 
-    /** Returns whether this gate keeps the leader from committing any of the stored entries. */
-    boolean withholdsNextEntry() {
-        return limit(commits.storedIndex()) <= core.commitIndex();
+    /** Returns why this gate keeps the leader from committing any of the stored entries, or null if it does not. */
+    @Nullable
+    WaitCause waitCause() {
+        if (limit(commits.storedIndex()) > core.commitIndex()) {
+            return null;
+        }
+        // A cut does not involve the meeting place. It lasts until the slowest leader has answered.
+        return waits() ? WaitCause.MEETING_PLACE : WaitCause.LEADER;
     }
 
     private boolean waits() {

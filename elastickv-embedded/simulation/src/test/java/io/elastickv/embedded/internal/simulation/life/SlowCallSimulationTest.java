@@ -11,9 +11,12 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
 import io.elastickv.embedded.MeetingPlaceWait;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.WaitCause;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -96,6 +99,35 @@ class SlowCallSimulationTest {
             }
             hangDisks(followers(life));
             assertThat(causeOf(LeaseScripts.leader(life), PUT)).isEqualTo(WaitCause.REPLICAS);
+        });
+    }
+
+    @Test
+    void aCutThatWaitsForADistantLeaderDoesNotBlameTheMeetingPlace() {
+        script(life -> {
+            life.isIdle = true;
+            life.network.fixDelay(MILLI / 2);
+            life.network.removeOutliers();
+            life.startSettled(3);
+            life.pass(10 * SECOND);
+            Instance distant = life.instances.stream()
+                    .filter(one -> TimedFleet.groupsLedBy(one).contains(Catalog.GROUP))
+                    .findAny()
+                    .orElseThrow();
+            Instance caller = life.instances.stream()
+                    .filter(one -> one != distant)
+                    .findAny()
+                    .orElseThrow();
+            life.eventually(() -> caller.tell(node -> {
+                node.admin().transferLeadership(0, node.name(), Scripts.PATIENCE);
+                node.admin().transferLeadership(1, node.name(), Scripts.PATIENCE);
+            }));
+            distant.setDistance(200 * MILLI);
+            Set<WaitCause> causes = new HashSet<>();
+            for (long end = life.now() + 6 * SECOND; life.now() < end; life.pass(20 * MILLI)) {
+                causes.add(causeOf(caller, PUT));
+            }
+            assertThat(causes).contains(WaitCause.LEADER).doesNotContain(WaitCause.MEETING_PLACE);
         });
     }
 
