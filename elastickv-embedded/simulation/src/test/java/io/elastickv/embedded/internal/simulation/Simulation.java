@@ -501,7 +501,7 @@ final class Simulation {
                 return "a node is down";
             }
             if (scenario.runsNodes() && !catalog.nodes().containsKey(node.name)) {
-                // The members ignore the status of a removed founder, so that node may keep replicas of merged shards.
+                // No group has to update the replicas that a removed node may have kept.
                 continue;
             }
             for (Replica replica : process.replicas.values()) {

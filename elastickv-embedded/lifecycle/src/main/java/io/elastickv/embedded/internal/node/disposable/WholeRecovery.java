@@ -182,8 +182,8 @@ final class WholeRecovery {
     }
 
     /**
-     * Returns whether this node reaches the instance. For a non-member, a connection is enough, because the members
-     * ignore the status messages of a removed founder until that node has joined again.
+     * Returns whether this node reaches the instance. For a non-member, a connection is enough, because a node that is
+     * still entering the cluster sends no status.
      */
     private static boolean isOnThisSide(Instance other, NodeView view) {
         return view.isPresent(other.name(), other.id())

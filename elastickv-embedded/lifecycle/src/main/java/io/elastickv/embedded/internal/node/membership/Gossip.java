@@ -252,7 +252,8 @@ public final class Gossip {
             clock.recordTime(from, status.clockMillis());
         }
         // A node that waits in the meeting place may be hearing a cluster that is about to end.
-        if (!config.meets() || identities.layout() != null) {
+        // A dismissed node may have revisions that the cluster has given up.
+        if ((!config.meets() || identities.layout() != null) && !peers.isDismissed(from)) {
             catalog.heard(from, status.catalogRevision());
         }
         if (router.table() == null) {
