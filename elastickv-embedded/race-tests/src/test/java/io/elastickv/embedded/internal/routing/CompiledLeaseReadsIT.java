@@ -15,7 +15,7 @@ final class CompiledLeaseReadsIT {
         for (int runs = Boolean.getBoolean("test.allSeeds") ? 40 : 5; runs > 0; runs--) {
             LeaseRace node = type.getConstructor().newInstance();
             CompletableFuture<Void> reader = CompletableFuture.runAsync(node::keepReading);
-            node.keepWriting();
+            node.keepWriting(reader);
             reader.join();
             node.expectLease();
         }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import java.util.concurrent.Future;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.field.StoredValue;
@@ -57,6 +58,9 @@ public abstract class LeaseRace {
     private volatile int committed;
     private volatile boolean writerEnded;
 
+    /** How often the reader has seen a new number while the writer was running. */
+    private volatile int overlaps;
+
     /** The last answer. Only one thread of a race reads. */
     private int seen;
 
@@ -90,9 +94,11 @@ public abstract class LeaseRace {
     /** Writes in a way that depends on the round, and leaves the node with a lease. */
     abstract void write(int round);
 
-    final void keepWriting() {
+    /** Writes until the reader has seen enough of the writes, or has failed. */
+ final void keepWriting(Future<?> reader) {
         try {
-            for (int round = 0; round < 5_000; round++) {
+            for (int round = 0; (round < 5_000 || overlaps < 20) && !reader.isDone(); round++) {
+ if (round == 2_000_000) { throw new IllegalStateException("the reads do not overlap the writes"); }
                 write(round);
                 renewNodeLease();
             }
@@ -103,13 +109,12 @@ public abstract class LeaseRace {
 
     final void keepReading() {
         while (!writerEnded) {
+ int before = seen;
             // Each miss of readBoth gives the event loop a task, and these tasks must not pile up.
             if (read(FIRST) && read(SECOND)) {
                 readBoth();
-                readSnapshot();
-            }
-        }
-    }
+                readSnapshot(); }
+ if (seen != before) { overlaps++; } } }
 
     /** Lets other nodes see the last write. */
     public void commit() {
