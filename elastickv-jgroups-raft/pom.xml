@@ -172,37 +172,6 @@
     </build>
 
     <profiles>
-        <!-- Also runs this engine on the disk storage. -->
-        <profile>
-            <id>ci</id>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-failsafe-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>disk</id>
-                                <goals>
-                                    <goal>integration-test</goal>
-                                    <goal>verify</goal>
-                                </goals>
-                                <configuration>
-                                    <reportNameSuffix>disk</reportNameSuffix>
-                                    <systemPropertyVariables>
-                                        <elastickv.test.storage>DISK</elastickv.test.storage>
-                                    </systemPropertyVariables>
-                                    <includes combine.self="override">
-                                        <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
-                                        <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
-                                    </includes>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
         <!-- Adds the shared tests that CI does not repeat. They run even if test.groups selects other tags. -->
         <profile>
             <id>extended</id>
@@ -259,6 +228,25 @@
                                         <include>io/elastickv/embedded/it/watch/WatchListenerIT.java</include>
                                         <include>io/elastickv/embedded/it/watch/WatchPreviousValuesIT.java</include>
                                         <include>io/elastickv/embedded/it/watch/WatchStartIT.java</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                            <!-- Runs this engine on the disk storage. -->
+                            <execution>
+                                <id>disk</id>
+                                <goals>
+                                    <goal>integration-test</goal>
+                                    <goal>verify</goal>
+                                </goals>
+                                <configuration>
+                                    <groups combine.self="override"/>
+                                    <reportNameSuffix>disk</reportNameSuffix>
+                                    <systemPropertyVariables>
+                                        <elastickv.test.storage>DISK</elastickv.test.storage>
+                                    </systemPropertyVariables>
+                                    <includes combine.self="override">
+                                        <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
                                     </includes>
                                 </configuration>
                             </execution>

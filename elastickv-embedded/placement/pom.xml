@@ -17,6 +17,8 @@
 
     <properties>
         <test.forks>2</test.forks>
+        <!-- A simulation runs one thread at a time, and creates mostly short-lived objects. -->
+        <test.collector>-XX:+UseSerialGC -Xmn400m</test.collector>
     </properties>
 
     <dependencies>
