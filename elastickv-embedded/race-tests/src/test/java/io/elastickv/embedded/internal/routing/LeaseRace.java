@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.routing;
 
-import java.util.concurrent.Future;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.field.StoredValue;
@@ -20,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Future;
 import java.util.random.RandomGenerator;
 
 /**
@@ -95,10 +95,12 @@ public abstract class LeaseRace {
     abstract void write(int round);
 
     /** Writes until the reader has seen enough of the writes, or has failed. */
- final void keepWriting(Future<?> reader) {
+    final void keepWriting(Future<?> reader) {
         try {
             for (int round = 0; (round < 5_000 || overlaps < 20) && !reader.isDone(); round++) {
- if (round == 2_000_000) { throw new IllegalStateException("the reads do not overlap the writes"); }
+                if (round == 2_000_000) {
+                    throw new IllegalStateException("the reads do not overlap the writes");
+                }
                 write(round);
                 renewNodeLease();
             }
@@ -109,12 +111,17 @@ public abstract class LeaseRace {
 
     final void keepReading() {
         while (!writerEnded) {
- int before = seen;
+            int before = seen;
             // Each miss of readBoth gives the event loop a task, and these tasks must not pile up.
             if (read(FIRST) && read(SECOND)) {
                 readBoth();
-                readSnapshot(); }
- if (seen != before) { overlaps++; } } }
+                readSnapshot();
+            }
+            if (seen != before) {
+                overlaps++;
+            }
+        }
+    }
 
     /** Lets other nodes see the last write. */
     public void commit() {
