@@ -181,6 +181,7 @@
         <!-- A module whose longest class comes late in the alphabet reverses the order, so that this class does not run
              alone at the end. -->
         <it.runOrder>alphabetical</it.runOrder>
+        <test.runOrder>alphabetical</test.runOrder>
     </properties>
 
     <dependencyManagement>
@@ -572,7 +573,7 @@
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${test.forks}</forkCount>
                         <reuseForks>true</reuseForks>
-                        <runOrder>alphabetical</runOrder>
+                        <runOrder>${test.runOrder}</runOrder>
                         <systemPropertyVariables>
                             <test.allSeeds>${test.allSeeds}</test.allSeeds>
                         </systemPropertyVariables>

@@ -17,6 +17,7 @@
 
     <properties>
         <test.forks>2</test.forks>
+        <test.runOrder>reversealphabetical</test.runOrder>
         <!-- A simulation runs one thread at a time, and creates mostly short-lived objects. -->
         <test.collector>-XX:+UseSerialGC -Xmn400m</test.collector>
     </properties>
