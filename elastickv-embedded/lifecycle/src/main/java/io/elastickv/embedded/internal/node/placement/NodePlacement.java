@@ -86,7 +86,7 @@ public final class NodePlacement implements AutoCloseable {
 
     /** The last time at which this node was not known to be an active member. Used only by the control thread. */
     private long unconfirmedNanos;
-    /** The wall time at which the node was last confirmed as active, or null once it knows of a drain. */
+    /** The wall time at which the node joined or was last confirmed as active, or null once it knows of a drain. */
     private volatile @Nullable Long activeMillis;
 
     /**
@@ -235,6 +235,9 @@ public final class NodePlacement implements AutoCloseable {
 
     /** Starts following the catalog from the state {@code known}, and starts the driver's thread. */
     public void open(CatalogState known) {
+        if (directory != null && context.config().deployment().disposable()) {
+            activeMillis = context.config().wallMillis().getAsLong();
+        }
         catalog.adopt(known);
         catalog.onChange(follower);
         driver.start();
@@ -317,8 +320,10 @@ public final class NodePlacement implements AutoCloseable {
                 || !(leader.equals(self) || context.peers().leads(leader, Catalog.GROUP))
                 || context.peers().isOutdated(known.revision())) {
             unconfirmedNanos = environment.nanoTime();
-            if (own == null || own.lifecycle() != NodeState.Lifecycle.ACTIVE) {
+            if (own != null && own.lifecycle() == NodeState.Lifecycle.DRAINING) {
                 activeMillis = null;
+            } else if (own != null && activeMillis == null) {
+                activeMillis = context.config().wallMillis().getAsLong();
             }
         } else {
             activeMillis = context.config().wallMillis().getAsLong();

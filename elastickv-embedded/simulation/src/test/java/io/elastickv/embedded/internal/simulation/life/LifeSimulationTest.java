@@ -262,6 +262,23 @@ class LifeSimulationTest
     }
 
     @Test
+    void anInstanceThatIsSuspendedRightAfterJoiningStaysDespiteADrain() {
+        Scripts.script(life -> {
+            Instance member = life.startSettled(3).get(0);
+            Instance added = life.startSome(1).get(0);
+            life.awaitClosely(() -> added.node instanceof EmbeddedNode started
+                    && NodeInspection.catalog(started).revision() > 0);
+            added.suspend();
+            life.pass(2 * SECOND);
+            // Stopping members send this request for an absent member. The call need not succeed.
+            var unused = CompletableFuture.runAsync(
+                    () -> member.node.admin().drainNode(added.hostName(), Duration.ofSeconds(1)), member::soon);
+            life.pass(2 * SECOND);
+            life.settle();
+        });
+    }
+
+    @Test
     void anAcceptedLossDoesNotCoverASecondOne() {
         assertSettles(
                 life -> life.namesMachines && !life.acceptsLoss && life.waits.equals(List.of(MeetingPlaceWait.NEVER)),
