@@ -90,10 +90,17 @@ final class RecoveryPlan {
         this.basis = basis;
         this.evidence = evidence;
         Set<Integer> groups = new TreeSet<>(evidence.positions.keySet());
+        // A marked group commits no split that the log lacks.
+        boolean logHasAllGroups = evidence.restorable
+                && groups.contains(Catalog.GROUP)
+                && evidence.positions.values().stream().allMatch(Position::marked);
         for (SurvivorReport report : evidence.reports) {
             reporters.add(report.directory());
             groups.addAll(report.replicas().keySet());
-            groups.addAll(report.committed().keySet());
+            // The survivors' copies of the catalog may not show yet that a shard was merged away and deleted.
+            if (!logHasAllGroups) {
+                groups.addAll(report.committed().keySet());
+            }
         }
         evidence.reports.forEach(report -> groups.removeAll(report.ended()));
         this.reshaped = !groups.equals(evidence.positions.keySet());

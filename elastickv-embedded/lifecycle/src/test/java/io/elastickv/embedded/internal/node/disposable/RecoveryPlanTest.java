@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.node.disposable.SurvivorReport.Fitness;
 import io.elastickv.embedded.internal.node.disposable.SurvivorReport.Replica;
 import io.elastickv.embedded.internal.node.replica.Rebuild;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Candidacy;
@@ -152,5 +153,25 @@ class RecoveryPlanTest {
         Need need = plan.needs.get(0);
         return (need.proven() ? "proven" : "loss") + " from "
                 + (need.holders().isEmpty() && need.inLog() ? "log" : String.join("", need.holders()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true, false", "false, true, true", "true, false, true"})
+    void aShardWithoutReplicasHasEndedIfACompleteLogLacksIt(boolean marked, boolean restorable, boolean isLost) {
+        int merged = 1;
+        EntryId last = new EntryId(1, 1, 1);
+        SurvivorReport report = new SurvivorReport(
+                "b".repeat(32),
+                Fitness.STAYING,
+                0,
+                Map.of(),
+                Map.of(merged, Configuration.of(List.of("a@aaaaaaaa"))),
+                Set.of(),
+                Set.of(),
+                Set.of());
+        Map<Integer, Position> log = Map.of(SHARD, new Position(last, marked), Catalog.GROUP, new Position(last, true));
+        RecoveryPlan plan =
+                new RecoveryPlan(record, new Evidence(List.of(report), Set.of(), Set.of(), log, restorable, Set.of()));
+        assertThat(plan.needs.stream().anyMatch(need -> need.group() == merged)).isEqualTo(isLost);
     }
 }
