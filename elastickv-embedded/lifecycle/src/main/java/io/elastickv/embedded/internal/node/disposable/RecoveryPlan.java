@@ -90,7 +90,7 @@ final class RecoveryPlan {
         this.basis = basis;
         this.evidence = evidence;
         Set<Integer> groups = new TreeSet<>(evidence.positions.keySet());
-        // A marked group commits no split that the log lacks.
+        // A marked group commits only shipped entries, so the log knows every shard that was split off from it.
         boolean logHasAllGroups = evidence.restorable
                 && groups.contains(Catalog.GROUP)
                 && evidence.positions.values().stream().allMatch(Position::marked);

@@ -97,7 +97,7 @@ public final class Identities {
         }
         String newest = known.nodeIdOf(node);
         if (newest == null) {
-            // A removal replaces no directory. The node may have joined again, and be the only one that knows it.
+            // A removed node may have joined again with its last directory, and only its status may report that.
             newest = known.replacements().stream()
                     .filter(one -> one.node().equals(node))
                     .map(DirectoryReplacement::nodeId)
