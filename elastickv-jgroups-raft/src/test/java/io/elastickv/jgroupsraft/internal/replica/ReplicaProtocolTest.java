@@ -163,7 +163,9 @@ class ReplicaProtocolTest {
 
         long version = cluster.store(leader).put(key, VALUE);
 
-        await().until(() -> shard.replica().status().failed() && raft.failure() != null);
+        await().until(() -> shard.replica().status().failed());
+        // The protocol records no failure if the node disconnects before the protocol's thread has seen the error.
+        await().untilAsserted(() -> assertThatThrownBy(raft.readIndex()::join).hasMessageContaining("has stopped"));
         await().untilAsserted(
                         () -> assertThatThrownBy(() -> cluster.store(follower).get(key))
                                 .isInstanceOf(ElastickvException.class)
