@@ -122,6 +122,14 @@ final class Subscriptions {
         }
     }
 
+    /**
+     * Returns whether the listener is Vert.x's own, which has no public type. That listener looks up every address, but
+     * wants updates before the lookup has reached the worker. Other listeners may want updates without any lookup.
+     */
+    private boolean listenerStartsWithLookup() {
+        return listener.getClass().getName().startsWith("io.vertx.core.eventbus.impl.");
+    }
+
     private static PartitionedMap.Key<String, String> keyOf(String address, RegistrationInfo consumer) {
         return new PartitionedMap.Key<>(address, consumer.nodeId() + "/" + consumer.seq());
     }
@@ -221,7 +229,7 @@ final class Subscriptions {
                 return;
             }
             List<RegistrationInfo> current = consumers();
-            if (!listener.wantsUpdatesFor(address)) {
+            if (!listener.wantsUpdatesFor(address) || (published.isEmpty() && listenerStartsWithLookup())) {
                 published = List.of();
             } else if (!current.equals(published)) {
                 published = current;

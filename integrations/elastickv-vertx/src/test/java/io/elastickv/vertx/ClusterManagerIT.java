@@ -9,7 +9,9 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.ServicesFixture;
+import io.vertx.core.Completable;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
@@ -17,10 +19,13 @@ import io.vertx.core.eventbus.EventBus;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
+import io.vertx.core.eventbus.impl.clustered.DefaultNodeSelector;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeListener;
+import io.vertx.core.spi.cluster.RegistrationInfo;
+import io.vertx.tests.eventbus.WrappedClusterManager;
 import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,6 +201,31 @@ final class ClusterManagerIT extends ServicesFixture {
                         writes.add(sender.vertx().eventBus().sender("churn").write("")) && churn.isDone());
         eventually(() -> writes.stream().allMatch(Future::isComplete)
                 && ask(sender, "churn").equals("last"));
+    }
+
+    @Test
+    void aSendWhoseLookupArrivesAfterTheLastConsumerHasLeftGetsAnOutcome() {
+        var manager = join(node);
+        Promise<Completable<List<RegistrationInfo>>> lookup = Promise.promise();
+        var selector = new DefaultNodeSelector();
+        selector.init(new WrappedClusterManager(manager) {
+            @Override
+            public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
+                lookup.succeed(promise);
+            }
+        });
+        manager.registrationListener(selector);
+        Future<String> target = Future.future(promise -> selector.selectForSend("leaving", promise));
+        for (int i = 0; i < 50; i++) {
+            var consumer = answer(manager, "leaving", "");
+            assertThat(storedSubscriptions()).isPositive();
+            consumer.unregister().await();
+        }
+
+        manager.getRegistrations("leaving", lookup.future().await());
+
+        eventually(target::succeeded);
+        assertThat(target.result()).isNull();
     }
 
     @Test
