@@ -285,7 +285,7 @@ public final class ProcessMember {
         return awaitExit(Duration.ofMinutes(1));
     }
 
-    int awaitExit(Duration timeout) {
+    public int awaitExit(Duration timeout) {
         int code = process.onExit()
                 .orTimeout(timeout.toSeconds(), TimeUnit.SECONDS)
                 .join()

@@ -14,6 +14,7 @@ import io.elastickv.embedded.ProcessMember;
 import io.elastickv.embedded.ValueBurst;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -27,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests shipping and restoring the log in processes with a small heap. */
 @Tag("extended")
-@Timeout(300)
+@Timeout(600)
 final class SmallFounderIT {
     @TempDir
     Path root;
@@ -50,7 +51,7 @@ final class SmallFounderIT {
         }
     }
 
-    /** This test waits until the memory has been short for 10 seconds. */
+    /** The founder replays the log twice, and each time waits until the memory has been short for 10 seconds. */
     @ParameterizedTest
     @CsvSource({"128, 500000", "256, 16777216"})
     void aShardThatDoesNotFitFailsTheFounderAndRemainsForALargerInstance(int heapMebibytes, int valueBytes)
@@ -67,7 +68,7 @@ final class SmallFounderIT {
             cluster.stop(List.of(first));
 
             ProcessMember small = instances.start();
-            small.awaitExit();
+            small.awaitExit(Duration.ofMinutes(4));
             assertThat(small.output())
                     .contains("does not fit into one instance")
                     .doesNotContain("OutOfMemoryError");
