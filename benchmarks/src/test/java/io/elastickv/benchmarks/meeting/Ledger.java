@@ -62,19 +62,19 @@ final class Ledger {
                 Codecs.int64().encode(tx.get(key).map(Codecs.int64()::decode).orElse(0L) + amount));
     }
 
-    /** Checks the state that was taken at a time, and returns when the first missing transfer ended. */
-    long check(Map<Bytes, Bytes> state, long takenMillis) {
+    /** Checks the state of a moment, and returns how long before that moment the first missing transfer had ended. */
+    long check(Map<Bytes, Bytes> state, long momentMillis) {
         long[] expected = new long[ACCOUNTS];
-        long firstMissingMillis = Long.MAX_VALUE;
+        long missingMillis = 0;
         for (Transfer transfer : transfers) {
             if (state.containsKey(transfer.receipt)) {
                 assertThat(transfer.startMillis)
                         .as("the start of a restored transfer")
-                        .isLessThanOrEqualTo(takenMillis);
+                        .isLessThanOrEqualTo(momentMillis);
                 expected[transfer.from] -= transfer.amount;
                 expected[transfer.to] += transfer.amount;
             } else {
-                firstMissingMillis = Math.min(firstMissingMillis, transfer.acknowledgedMillis);
+                missingMillis = Math.max(missingMillis, momentMillis - transfer.acknowledgedMillis);
             }
         }
         long[] balances = IntStream.range(0, ACCOUNTS)
@@ -84,9 +84,9 @@ final class Ledger {
                 .toArray();
         assertThat(LongStream.of(balances).sum()).as("the total").isZero();
         assertThat(balances).as("the balances, compared with the receipts").isEqualTo(expected);
-        assertThat(takenMillis - firstMissingMillis)
+        assertThat(missingMillis)
                 .as("the age of a missing transfer in milliseconds")
                 .isLessThan(1_000);
-        return firstMissingMillis;
+        return missingMillis;
     }
 }

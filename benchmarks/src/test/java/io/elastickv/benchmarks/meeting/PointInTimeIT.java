@@ -1,10 +1,8 @@
 package io.elastickv.benchmarks.meeting;
 
 import static io.elastickv.embedded.DisposableCluster.PATIENCE;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
@@ -28,9 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import javax.management.JMException;
@@ -89,33 +87,27 @@ final class PointInTimeIT {
         SavedStates saved = SavedStates.in(copy);
         Samples missing = new Samples();
         ExecutorService exports = Executors.newFixedThreadPool(4);
-        Map<Long, CompletableFuture<Long>> checks = new TreeMap<>();
+        Map<Long, Future<Long>> checks = new TreeMap<>();
         new Random(seed)
                 .longs(fromMillis, untilMillis)
                 .distinct()
                 .limit(100)
                 .forEach(moment ->
-                        checks.put(moment, CompletableFuture.supplyAsync(() -> check(saved, moment), exports)));
+                        checks.put(moment, exports.submit(() -> ledger.check(restore(saved, moment), moment))));
         exports.shutdown();
         SoftAssertions softly = new SoftAssertions();
         checks.forEach((moment, check) -> softly.assertThatCode(() -> missing.add(check.get()))
                 .as("%s with seed %d", Instant.ofEpochMilli(moment), seed)
                 .doesNotThrowAnyException());
         softly.assertAll();
-        // On a busy machine, shipping falls behind at times, and the export then reports an earlier time.
-        assertThat(checks.values())
-                .as("the states that lack less than a second")
-                .filteredOn(check -> check.join() < 1_000)
-                .hasSizeGreaterThanOrEqualTo(80);
         System.out.printf(
                 "100 states of %d transfers in %d ms with %d bases lacked the last %s ms.%n",
                 ledger.acknowledged(), untilMillis - fromMillis, bases(place), missing);
 
-        Restored newest = restore(SavedStates.in(place), untilMillis);
-        Map<Bytes, Bytes> last = newest.state();
-        ledger.check(last, newest.takenMillis());
+        Map<Bytes, Bytes> last = restore(SavedStates.in(place), untilMillis);
+        ledger.check(last, untilMillis);
         // The checker must notice a state that is too old, too new or torn.
-        assertThatThrownBy(() -> ledger.check(restore(saved, fromMillis).state(), untilMillis))
+        assertThatThrownBy(() -> ledger.check(restore(saved, fromMillis), untilMillis))
                 .hasMessageContaining("a missing transfer");
         assertThatThrownBy(() -> ledger.check(last, fromMillis)).hasMessageContaining("a restored transfer");
         last.compute(
@@ -206,24 +198,14 @@ final class PointInTimeIT {
         return null;
     }
 
-    /** Checks the state of a moment, and returns how long before that moment the first missing transfer had ended. */
-    private long check(SavedStates saved, long momentMillis) {
-        Restored restored = assertDoesNotThrow(() -> restore(saved, momentMillis));
-        assertThat(restored.takenMillis()).isLessThanOrEqualTo(momentMillis);
-        return Math.max(0, momentMillis - ledger.check(restored.state(), restored.takenMillis()));
-    }
-
-    private record Restored(Map<Bytes, Bytes> state, long takenMillis) {}
-
     /** Exports the state of a moment, and reads the file as an import does. */
-    private Restored restore(SavedStates saved, long momentMillis) throws IOException {
+    private Map<Bytes, Bytes> restore(SavedStates saved, long momentMillis) throws IOException {
         Path file = root.resolve(momentMillis + ".backup");
-        Instant takenAt =
-                saved.exportTo(file, Instant.ofEpochMilli(momentMillis)).takenAt();
+        saved.exportTo(file, Instant.ofEpochMilli(momentMillis));
         Map<Bytes, Bytes> state = new HashMap<>();
         new BackupContents(NodeFiles.system(), file)
                 .forEach((key, value, expiry) -> state.put(Bytes.copyOf(key), Bytes.copyOf(value)));
         Files.delete(file);
-        return new Restored(state, takenAt.toEpochMilli());
+        return state;
     }
 }
