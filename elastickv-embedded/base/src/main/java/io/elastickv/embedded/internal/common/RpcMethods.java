@@ -173,6 +173,9 @@ public final class RpcMethods {
     /** Reports which entries have been shipped. */
     public static final int LOG_SHIPPED = 60;
 
+    /** Asks the previous shipping node to store its last cuts. */
+    public static final int LOG_HAND_OVER = 65;
+
     /** Renews or returns a node lease. */
     public static final int NODE_LEASE = 61;
 

@@ -314,6 +314,7 @@ public final class NodeDeployment {
             if (!settings.disposable() && !node.hasEnded() && saved.log.shipping.isHere()) {
                 saved.log.shipping.flush(FLUSH_TIMEOUT);
             }
+            saved.log.shipping.awaitLastCuts();
         }
         driver.report(life -> life.onEnded(dataIsNeeded));
         if (poller != null) {

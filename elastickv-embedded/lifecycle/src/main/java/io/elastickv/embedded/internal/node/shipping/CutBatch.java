@@ -41,17 +41,28 @@ final class CutBatch {
 
     private final ShippedLogWriter writer;
     private final Standings cut;
+
+    /** The newest cut, from whose leaders the entries are read. */
+    private final Standings newest;
+
     private final Runnable onProgress;
     private final Map<Integer, Position> positions;
     private final Map<Integer, Position> ignored = new TreeMap<>();
     private final Map<Integer, Supplier<Chunk>> firstChunks = new HashMap<>();
     private final Iterator<Integer> unrequested;
 
-    CutBatch(Sources sources, Set<String> nodes, ShippedLogWriter writer, Standings cut, Runnable onProgress) {
+    CutBatch(
+            Sources sources,
+            Set<String> nodes,
+            ShippedLogWriter writer,
+            Standings cut,
+            Standings newest,
+            Runnable onProgress) {
         this.sources = sources;
         this.nodes = nodes;
         this.writer = writer;
         this.cut = cut;
+        this.newest = newest;
         this.onProgress = onProgress;
         this.positions = new TreeMap<>(writer.log().positions());
         this.unrequested = cut.groups().iterator();
@@ -92,7 +103,7 @@ final class CutBatch {
             Position before = positions.get(group);
             if (before != null
                     && before.last().index() < cut.lead(group).stored().index()) {
-                firstChunks.put(group, request(cut.leader(group).node(), group, before.last()));
+                firstChunks.put(group, request(newest.leader(group).node(), group, before.last()));
             }
         }
     }
@@ -133,12 +144,12 @@ final class CutBatch {
     /** Asks the leader first. A leader that has started from a snapshot may lack entries that a follower has. */
     private Chunk read(int group, EntryId after) {
         Supplier<Chunk> requested = firstChunks.remove(group);
-        Chunk ofLeader = (requested == null ? request(cut.leader(group).node(), group, after) : requested).get();
+        Chunk ofLeader = (requested == null ? request(newest.leader(group).node(), group, after) : requested).get();
         if (!ofLeader.gone()) {
             return ofLeader;
         }
-        Stream<String> reported = cut.replicasOf(group).stream().map(ReplicaReport::node);
-        Stream<String> unheard = nodes.stream().filter(node -> !cut.nodes().contains(node));
+        Stream<String> reported = newest.replicasOf(group).stream().map(ReplicaReport::node);
+        Stream<String> unheard = nodes.stream().filter(node -> !newest.nodes().contains(node));
         return Stream.concat(reported, unheard)
                 .map(node -> request(node, group, after).get())
                 .filter(chunk -> chunk.run().length > 0)

@@ -7,7 +7,6 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Shipped;
-import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Survey;
 import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.node.shipping.stored.LogItems;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
@@ -46,12 +45,8 @@ final class LogShipper {
     /** The longest time between two writes of deferred batches, whatever the {@link RequestBudget} says. */
     private static final long DEFER_NANOS = 2_900_000_000L;
 
-    /** The limits for a hold, and for the wait for a survey's answers. The limit doubles after a failed cut. */
-    private static final int SHORTEST_HOLD_MILLIS = 100;
-
-    private static final int LONGEST_HOLD_MILLIS = 800;
-
     final Offers offers;
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
     private final NodeContext context;
     private final Environment environment;
@@ -61,6 +56,8 @@ final class LogShipper {
     private final BaseSchedule schedule;
     private final LogSource local;
     private final Sources sources;
+    private final Cutter cutter;
+    private final ShipperHandOver handOver;
     private final LogOwner owner;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
     private final OncePerInterval verifications;
@@ -68,7 +65,6 @@ final class LogShipper {
     private @Nullable ShippedLogWriter writer;
     private boolean usable;
     private String cluster = "";
-    private int holdMillis = SHORTEST_HOLD_MILLIS;
     private long roundNanos;
     private long succeededNanos;
     private long storedNanos;
@@ -86,6 +82,8 @@ final class LogShipper {
         this.schedule = new BaseSchedule(task);
         this.local = task.local();
         this.sources = new Sources(context, local);
+        this.cutter = new Cutter(task, sources);
+        this.handOver = new ShipperHandOver(task, sources, cutter);
         this.owner = task.owner();
         this.verifications =
                 new OncePerInterval(Duration.ofNanos((task.place().billsRequests() ? 5 : 1) * VERIFY_NANOS));
@@ -118,7 +116,7 @@ final class LogShipper {
                 noteProgress();
                 try {
                     boolean wasOpen = usable;
-                    step(taken);
+                    step(taken, wanted);
                     failures = wasOpen ? 0 : failures;
                 } catch (IOException | RuntimeException | Error e) {
                     // The meeting place may be application code.
@@ -134,11 +132,11 @@ final class LogShipper {
         }
     }
 
-    /** Saves the deferred cuts unless a successor is faster. The successor ships the entries in either case. */
+    /** Saves the deferred cuts unless a successor has stopped waiting. */
     private void storeLastCuts() {
         try {
             if (usable && writer != null && writer.hasDeferred()) {
-                writer.storeDeferred(() -> {});
+                writer.settle();
             }
         } catch (IOException | RuntimeException | Error e) {
             LOG.debug(
@@ -164,10 +162,10 @@ final class LogShipper {
         }
     }
 
-    private void step(Offers.Taken taken) throws IOException {
+    private void step(Offers.Taken taken, BooleanSupplier wanted) throws IOException {
         ShippedLogWriter open = usable ? writer : null;
         if (open == null) {
-            open();
+            open(wanted);
             offers.take(0); // A recovery may have fenced the log in order to void the offers so far.
             return;
         }
@@ -229,9 +227,9 @@ final class LogShipper {
                 && log.positions().values().stream().noneMatch(Position::marked);
     }
 
-    private void open() throws IOException {
+    private void open(BooleanSupplier wanted) throws IOException {
         cluster = owner.cluster();
-        ShippedLogWriter opened = ShippedLogWriter.open(task.place(), environment, owner, true);
+        ShippedLogWriter opened = handOver.open(wanted);
         if (writer == null || !opened.continues(writer)) {
             cancelBase();
             hasGap = false;
@@ -315,12 +313,12 @@ final class LogShipper {
         Set<String> nodes = sources.reachable();
         Shipped stored = sources.shipped(isOwn ? open.storedPositions() : Map.of(), isRestorable(log));
         Predicate<Standings> suffice = some -> some.hasAllLeaders(positions);
-        Standings seen = sources.survey(nodes, new Survey(0, stored), 2L * holdMillis, suffice);
+        Standings seen = cutter.survey(nodes, stored, suffice);
         if (seen.isWhole()) {
             handleDamage(open); // A repair needs every group, and would keep the catalog from admitting their hosts.
         }
         if (!isEnough(seen, log)) {
-            adjustHold(seen.nodes().size() == nodes.size());
+            cutter.adjustHold(seen.nodes().size() == nodes.size());
             return false;
         }
         owner.onSize(seen.liveBytes());
@@ -373,22 +371,21 @@ final class LogShipper {
 
     private boolean shipCut(ShippedLogWriter open, Set<String> nodes, Predicate<Standings> suffice) throws IOException {
         retainIfDue(open);
-        Shipped nothing = sources.shipped(Map.of(), false);
-        Standings cut = sources.survey(nodes, new Survey(holdMillis, nothing), holdMillis, suffice);
-        long millis = task.wallMillis(); // No write in the cut has begun after this time.
-        int held = cut.groups().size();
-        cut.keepUnchangedUntil(sources.survey(nodes, new Survey(0, nothing), 2L * holdMillis, suffice));
-        adjustHold((suffice.test(cut) || cut.nodes().size() == nodes.size())
-                && cut.groups().size() == held);
+        Cutter.Cut taken = cutter.cut(nodes, suffice);
+        Standings cut = taken.standings();
+        long millis = taken.millis();
         validBase(cut);
         if (!isEnough(cut, open.log())) {
             return false;
         }
+        List<Cutter.Cut> earlyCuts = handOver.takeEarlyCuts();
         if (mustRestart(open.log())) {
             restart(open, cut, millis);
+        } else if (!deferEarlyCuts(open, nodes, earlyCuts, cut)) {
+            return false;
         }
         CutBatch.Outcome outcome =
-                new CutBatch(sources, nodes, open, cut, this::noteProgress).ship(millis, defers(open.log(), cut));
+                new CutBatch(sources, nodes, open, cut, cut, this::noteProgress).ship(millis, defers(open.log(), cut));
         hasGap = outcome == CutBatch.Outcome.GAP;
         BaseUpload upload = validBase(cut);
         if (outcome == CutBatch.Outcome.SHIPPED && upload != null && upload.publish(open, cut)) {
@@ -400,10 +397,24 @@ final class LogShipper {
         return outcome == CutBatch.Outcome.SHIPPED;
     }
 
-    private void adjustHold(boolean sufficed) {
-        holdMillis = sufficed
-                ? Math.max(SHORTEST_HOLD_MILLIS, holdMillis * 7 / 8)
-                : Math.min(LONGEST_HOLD_MILLIS, 2 * holdMillis);
+    /**
+     * Appends the early cuts that lead up to a cut of the open log, and returns false if a batch is left unfinished.
+     * Waiting entries are excluded, because a recovery may have voided them before the log was opened.
+     */
+    private boolean deferEarlyCuts(ShippedLogWriter open, Set<String> nodes, List<Cutter.Cut> cuts, Standings newest)
+            throws IOException {
+        for (Cutter.Cut early : cuts) {
+            Standings cut = early.standings();
+            if (defers(open.log(), cut)
+                    && !newest.anyWaits()
+                    && cut.liesBetween(open.log().positions(), newest)) {
+                CutBatch batch = new CutBatch(sources, nodes, open, cut, newest, this::noteProgress);
+                if (batch.ship(early.millis(), true) != CutBatch.Outcome.SHIPPED) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     /** Skips to the committed entries, and begins a base that makes up for the skipped entries. */

@@ -66,7 +66,7 @@ public final class LogSource implements ShippingGate.Policy {
     private volatile Map<String, String> attributes = new ConcurrentHashMap<>();
 
     /** The other node that has sent the last survey. */
-    private volatile @Nullable String remoteShipper;
+    volatile @Nullable String remoteShipper;
 
     /** Receives the offers while this node ships. */
     volatile @Nullable Offers localShipper;

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.shipping;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
@@ -61,6 +62,30 @@ public final class Shipping {
         this.source = source;
         this.task = new ShippingTask(context, source, owner, jobs);
         this.flushes = task.flushes();
+        context.channel()
+                .rpc()
+                .register(
+                        RpcMethods.LOG_HAND_OVER,
+                        (from, payload, responder) -> afterShipper(() -> responder.reply(new byte[0])));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // Without an answer, the successor continues after its timeout.
+    private void afterShipper(Runnable answer) {
+        LogShipper shipper = current;
+        if (shipper == null) {
+            answer.run();
+        } else {
+            shipper.offers.requestCut();
+            shipper.ended.thenRun(answer);
+        }
+    }
+
+    /** Gives a shipper that has lost its task the time to store its deferred cuts before the node closes. Blocks. */
+    public void awaitLastCuts() {
+        LogShipper shipper = current;
+        if (shipper != null && task.place().billsRequests() && !isWanted()) {
+            environment.await(shipper.ended, ShipperHandOver.LAST_CUTS_NANOS);
+        }
     }
 
     /** Starts a shipper if one is needed. Does not block. */
@@ -91,6 +116,7 @@ public final class Shipping {
             shipper.run(() -> current == shipper && isWanted());
         } finally {
             ended(shipper);
+            shipper.ended.complete(true);
         }
     }
 

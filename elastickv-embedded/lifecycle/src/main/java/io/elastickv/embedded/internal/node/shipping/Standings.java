@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.NodeReport;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.ReplicaReport;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ShippingGate.Lead;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -136,6 +137,23 @@ final class Standings {
                         .allMatch(one -> leaders.containsKey(one.getKey())
                                 || one.getValue().marked()
                                 || isUnborn(one.getValue()));
+    }
+
+    /**
+     * Returns whether this cut has all groups, and lies between the positions and a later cut with no recovery since.
+     */
+    boolean liesBetween(Map<Integer, Position> positions, Standings later) {
+        return isWhole()
+                && groups().containsAll(positions.keySet())
+                && later.groups().containsAll(groups())
+                && groups().stream().allMatch(group -> {
+                    Position before = positions.get(group);
+                    EntryId own = lead(group).stored();
+                    EntryId after = later.lead(group).stored();
+                    return (before == null || before.last().index() <= own.index())
+                            && own.index() <= after.index()
+                            && own.recoveries() == after.recoveries();
+                });
     }
 
     /** Returns the groups in the log that were merged away, or whose split has failed. */

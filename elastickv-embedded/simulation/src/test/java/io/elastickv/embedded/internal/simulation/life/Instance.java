@@ -70,6 +70,9 @@ final class Instance extends SimulatedProcess {
 
     SimulatedDatabase.Fault databaseFault = SimulatedDatabase.Fault.NONE;
 
+    /** How much longer each call to the meeting place takes than for the other instances. */
+    long databaseDelayNanos;
+
     /** The time at which the last faulty call to the meeting place ends. */
     long impairedUntilNanos = Long.MIN_VALUE / 2;
 

@@ -44,6 +44,7 @@ class LifeSimulationTest
                 LargeDataScripts,
                 LeaseScripts,
                 LogUpkeepScripts,
+                PointInTimeScripts,
                 LossScripts,
                 NewcomerScripts,
                 MemberScripts,

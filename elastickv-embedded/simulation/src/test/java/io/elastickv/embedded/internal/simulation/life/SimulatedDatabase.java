@@ -226,6 +226,7 @@ final class SimulatedDatabase {
                 case HANGING -> life.between(10 * SECOND, 30 * SECOND);
                 default -> isDistant ? life.between(50 * MILLI, 100 * MILLI) : life.between(MILLI, 20 * MILLI);
             };
+            nanos += instance.databaseDelayNanos;
             if (fault != Fault.NONE) {
                 life.faults.strike(instance);
                 instance.impairedUntilNanos = Math.max(instance.impairedUntilNanos, life.now() + nanos);
