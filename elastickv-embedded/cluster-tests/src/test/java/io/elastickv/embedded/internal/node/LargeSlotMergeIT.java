@@ -93,6 +93,7 @@ final class LargeSlotMergeIT {
 
     @Test
     @Tag("extended")
+    @Tag("alone")
     void theSlotServesWritesDuringTheCopyAndSurvivesTheCrashOfTheReceiver() {
         crashALeaderDuringTheCopy(0);
     }

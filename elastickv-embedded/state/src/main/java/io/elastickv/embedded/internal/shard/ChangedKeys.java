@@ -110,6 +110,11 @@ final class ChangedKeys {
         return heapBytes + valueBytes;
     }
 
+    /** Returns the number of changed keys that wait to be copied. */
+    synchronized int keyCount() {
+        return keys.size();
+    }
+
     /** Returns whether no change has been dropped. */
     public synchronized boolean isComplete() {
         return complete;

@@ -43,6 +43,13 @@ public final class ChunkCopy implements AutoCloseable {
     /** Each entry counts with this many extra bytes, which bounds the number of entries in a part. */
     private static final int ENTRY_OVERHEAD_BYTES = 32;
 
+    /**
+     * The number of unread entries that a part takes from slots without writes. The target shard sends no heartbeats
+     * while it applies a part. On a busy machine, parts with thousands of small entries would cause elections, and each
+     * new leader could restart the copy.
+     */
+    private static final int UNREAD_ENTRIES_PER_PART = 512;
+
     private final ShardStateMachine machine;
     private final CopyId id;
     private final Limits limits;
@@ -167,6 +174,13 @@ public final class ChunkCopy implements AutoCloseable {
 
         private long bytes;
 
+        /**
+         * The number of unread entries that this part may still take. The number grows with the backlog, so that the
+         * copy keeps up with writers. Once the slots are unavailable, only the size limits a part.
+         */
+        private int unreadAllowance =
+                handover == null ? UNREAD_ENTRIES_PER_PART + changes.keyCount() : Integer.MAX_VALUE;
+
         boolean isFull() {
             return bytes >= limits.partBytes();
         }
@@ -196,7 +210,8 @@ public final class ChunkCopy implements AutoCloseable {
 
         void addUnreadEntries() {
             MergeChunk.Entry entry;
-            while (!isFull() && (entry = reader.next()) != null) {
+            while (!isFull() && unreadAllowance > 0 && (entry = reader.next()) != null) {
+                unreadAllowance--;
                 add(entry.key(), entry.value());
             }
         }

@@ -145,6 +145,24 @@ class ChunkCopyTest {
     }
 
     @Test
+    void aPartHasFewEntriesUnlessKeysChangeOrTheSlotIsStopped() {
+        fill(5_000);
+        CopyId id = new CopyId(1, 2, SLOT, SLOT, 1);
+        ChunkCopy copy = new ChunkCopy(source, id, new ChunkCopy.Limits(1 << 20, PART_BYTES, Long.MAX_VALUE));
+        assertThat(copy.next().data().entries().size()).isEqualTo(512);
+        assertThat(copy.next().data().entries().size()).isEqualTo(512);
+
+        int changed = 1_000;
+        fill(changed);
+        assertThat(copy.next().data().entries().size()).isEqualTo(512 + 2 * changed);
+        assertThat(copy.backlogBytes()).isZero();
+
+        apply(source, new OwnershipCommand.GiveSlots(1, 2, SLOT, SLOT, 0));
+        copy.finish();
+        assertThat(copy.next().isLast()).isTrue();
+    }
+
+    @Test
     void theCopyIsExactIfAnotherThreadReadsItDuringWrites() {
         fill(3_000);
         ChunkCopy copy = newCopy();
