@@ -25,6 +25,20 @@ public interface NodeStatistics {
     Optional<MemoryInfo> memory();
 
     /**
+     * Returns how the JVM's heap is divided. All nodes in a JVM share one budget, and report the same figures.
+     *
+     * <p>The account {@code application} is the live heap that the nodes do not count, according to the latest complete
+     * garbage collection. The figure can therefore be too low while the heap has ample room. The account {@code data}
+     * has the entries and indexes, and {@code free} is the rest of the maximum heap. The other accounts, such as
+     * {@code requests}, {@code replies} and {@code caches}, get less room as {@code free} falls.
+     *
+     * @return the bytes of each account, by its name; always the same names in the same order
+     */
+    default Map<String, Long> heapAccounts() {
+        return Map.of();
+    }
+
+    /**
      * Returns the number of reads that this node has answered under a read lease, on the calling thread and without a
      * message. These reads also count in {@link CallMetrics#operations()}. A read that has waited for a write or for
      * the disk does not count.

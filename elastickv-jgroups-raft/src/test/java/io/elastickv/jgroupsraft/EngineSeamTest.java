@@ -30,6 +30,9 @@ import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.Handshakes;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.node.base.Location;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -126,6 +129,9 @@ final class EngineSeamTest {
             // Bytes, names and limits
             ByteReader.class,
             ByteWriter.class,
+            HeapAccount.class,
+            HeapBudget.class,
+            HeapUse.class,
             MemoryLimits.class,
             NodeNames.class,
             PlanSettings.class,

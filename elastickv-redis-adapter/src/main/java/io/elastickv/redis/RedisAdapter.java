@@ -5,6 +5,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.KeyEviction;
@@ -149,9 +150,8 @@ public final class RedisAdapter implements AutoCloseable {
         private boolean orderAcrossKeys = true;
         private @Nullable KeyspaceEvents keyspaceEvents;
         private @Nullable EvictionPolicy evictionPolicy;
-        private long maxUnreadBytes = Math.min(
-                ReplyMemory.HEAP.maxBytes(),
-                Math.max(32 * MIB, Runtime.getRuntime().maxMemory() / 16));
+        private long maxUnreadBytes =
+                Math.min(ReplyMemory.HEAP.maxBytes(), Math.max(32 * MIB, HeapBudget.HEAP_BYTES / 16));
         private InstantSource clock = InstantSource.system();
 
         private Builder(ElastickvNode node) {
@@ -546,7 +546,7 @@ public final class RedisAdapter implements AutoCloseable {
         /** Returns the number of connections that fit into a quarter of the heap. */
         private int defaultMaxClients() {
             long each = tls == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
-            return (int) Math.min(MAX_CLIENTS, Runtime.getRuntime().maxMemory() / 4 / each);
+            return (int) Math.min(MAX_CLIENTS, HeapBudget.HEAP_BYTES / 4 / each);
         }
 
         private Duration scriptTime() {

@@ -96,7 +96,8 @@ final class ArchitectureTest {
             "codec",
             "files",
             "common",
-            "shared");
+            "shared",
+            "heap");
 
     /** These packages are named after their features, but run inside the state machine. */
     private static final Set<String> REPLICATED_STATE = Set.of("lock.state", "transaction.state", "watch.state");
@@ -165,8 +166,11 @@ final class ArchitectureTest {
                 .that(in(TRANSPORT))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(BASE + "..", API + "..")
-                        .and(DescribedPredicate.not(
-                                in(TRANSPORT).or(in("handshake")).or(in("tls")).or(in("common"))))));
+                        .and(DescribedPredicate.not(in(TRANSPORT)
+                                .or(in("handshake"))
+                                .or(in("tls"))
+                                .or(in("common"))
+                                .or(in("heap"))))));
     }
 
     @Test

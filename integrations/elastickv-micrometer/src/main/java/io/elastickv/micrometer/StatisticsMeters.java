@@ -102,6 +102,13 @@ final class StatisticsMeters implements NodeStatistics.Listener {
                 memory -> memory.limitBytes().isPresent() ? memory.limitBytes().getAsLong() : Double.NaN);
         meters.gauge(
                 "memory.full", "1 if this node refuses writes because it is full", ofMemory(m -> m.full() ? 1 : 0));
+        for (String account : statistics.heapAccounts().keySet()) {
+            Gauge.builder("elastickv.heap", statistics, of -> of.heapAccounts().getOrDefault(account, 0L))
+                    .description("Heap of one account in the JVM's budget")
+                    .baseUnit(BaseUnits.BYTES)
+                    .tags(tags.and("account", account))
+                    .register(registry);
+        }
     }
 
     private void registerMeetingPlace() {

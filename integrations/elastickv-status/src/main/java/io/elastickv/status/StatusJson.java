@@ -90,6 +90,9 @@ final class StatusJson {
         millis(json, "writeMedian", statistics.writeLatency(0.5));
         millis(json, "writeTail", statistics.writeLatency(0.99));
         millis(json, "shippingLag", statistics.shippingLag());
+        json.name("heap").object();
+        statistics.heapAccounts().forEach((account, bytes) -> json.name(account).number(bytes));
+        json.end();
     }
 
     private static void millis(Json json, String name, Optional<Duration> duration) {

@@ -115,6 +115,8 @@ function showNodes({ nodes, shards }, loads, memory) {
     ['Data', ofMemory(node => bytes(node.stored) + (node.offHeap ? ' off-heap' : ' on heap')), 'number'],
     ['Free disk', ofLoad(load => load.freeDiskBytes === undefined ? '' : bytes(load.freeDiskBytes)), 'number'],
   ], nodes, 'No nodes are known.');
+  const accounts = Object.entries(latest.statistics.heap ?? {}).map(([name, size]) => `${name} ${bytes(size)}`);
+  byId('heap').textContent = accounts.length ? `Heap of ${latest.node}: ${accounts.join(', ')}.` : '';
 }
 
 function showMeetingPlace({ meetingPlace, writesWait, error }) {

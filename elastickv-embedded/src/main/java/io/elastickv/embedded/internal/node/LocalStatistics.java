@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.lock.LockWaits;
 import io.elastickv.embedded.internal.node.disposable.NodeDeployment;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
@@ -181,6 +182,11 @@ final class LocalStatistics implements NodeStatistics {
     @Override
     public Optional<MemoryInfo> memory() {
         return memory.get();
+    }
+
+    @Override
+    public Map<String, Long> heapAccounts() {
+        return HeapBudget.JVM.accounts();
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.elastickv.embedded.internal.eviction.NodeCacheRoom;
 import io.elastickv.embedded.internal.eviction.NodeEviction;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.function.NodeFunctions;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.hidden.PageSweeper;
 import io.elastickv.embedded.internal.hidden.StoreInternals;
 import io.elastickv.embedded.internal.index.NodeIndexes;
@@ -224,6 +225,7 @@ public final class NodeServices {
         this.caches = new LocalCaches(store, peers, uses, context.threads().readers(), this::replicas, this::memory);
         this.cacheRoom = new NodeCacheRoom(store, peers, uses, bounds, inventory);
         context.threads().every(NodeEviction.ANNOUNCE_MILLIS, eviction::announce);
+        context.threads().everyEvenIfBlocked(HeapBudget.UPDATE_MILLIS, true, config.environment()::measureHeap);
         this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);
     }
 

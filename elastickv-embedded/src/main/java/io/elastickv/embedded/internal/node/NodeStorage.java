@@ -97,7 +97,7 @@ public final class NodeStorage implements AutoCloseable {
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts, context.peers(), router::isActive);
         this.reservations =
                 new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, environment::nanoTime);
-        reservations.register(channel.rpc(), threads::control);
+        reservations.register(channel.rpc(), threads::control, memory::whenRoomIsKnown);
         this.logSource = new LogSource(context);
 
         this.replicas = new LocalReplicas(

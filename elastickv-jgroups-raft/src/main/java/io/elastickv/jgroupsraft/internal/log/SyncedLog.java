@@ -2,6 +2,7 @@ package io.elastickv.jgroupsraft.internal.log;
 
 import static io.elastickv.jgroupsraft.internal.log.Records.GROUP;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
@@ -76,7 +77,7 @@ public final class SyncedLog implements Log {
      * @throws LogException if the log is damaged or cannot be read or written
      */
     public static SyncedLog open(NodeLogOptions options) {
-        return open(options, Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 64));
+        return open(options, Math.min(8 << 20, HeapBudget.HEAP_BYTES / 64));
     }
 
     /** Like {@link #open(NodeLogOptions)}, but keeps up to {@code cacheBytes} of the newest entries in memory. */

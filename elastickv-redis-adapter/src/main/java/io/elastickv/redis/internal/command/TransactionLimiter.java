@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.command;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -50,7 +51,7 @@ final class TransactionLimiter {
      * available for the application's own transactions.
      */
     TransactionLimiter(Duration timeout) {
-        this(Math.min(Runtime.getRuntime().maxMemory() / 128, 128 << 20), timeout, System::nanoTime);
+        this(Math.min(HeapBudget.HEAP_BYTES / 128, 128 << 20), timeout, System::nanoTime);
     }
 
     TransactionLimiter(long maxBytes, Duration timeout, LongSupplier nanoTime) {

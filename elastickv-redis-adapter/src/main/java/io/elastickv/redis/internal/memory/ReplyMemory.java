@@ -1,6 +1,9 @@
 package io.elastickv.redis.internal.memory;
 
 import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -28,7 +31,7 @@ public final class ReplyMemory {
      * The instance that the adapters of this JVM share. Values are copied on their way, so half of the heap is too
      * much.
      */
-    public static final ReplyMemory HEAP = new ReplyMemory(Runtime.getRuntime().maxMemory() / 3, System::nanoTime);
+    public static final ReplyMemory HEAP = new ReplyMemory(HeapBudget.HEAP_BYTES / 3, System::nanoTime);
 
     /** How long a client may take to read a reply before {@link #whenRoomFor} no longer waits for the client. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -55,7 +58,9 @@ public final class ReplyMemory {
 
     private record WaitingRead(long bytes, CompletableFuture<Boolean> room) {}
 
-    private final long maxBytes;
+    /** Counts all replies: the unread ones, those being built, and those of clients that are being disconnected. */
+    private final HeapAccount heap;
+
     private final LongSupplier nanoTime;
 
     /** The number of accounts that contain each large array. */
@@ -76,12 +81,33 @@ public final class ReplyMemory {
     private volatile boolean scarce;
 
     public ReplyMemory(long maxBytes, LongSupplier nanoTime) {
-        this.maxBytes = maxBytes;
+        this.heap = HeapAccount.open(HeapUse.REPLIES, maxBytes);
         this.nanoTime = nanoTime;
+        heap.whenExceeded(this::shrink);
+    }
+
+    private synchronized void shrink() {
+        disconnectSlowest(1);
+        totalChanged();
+    }
+
+    /** Returns the limit, which is below {@link #maxBytes} while the heap is short. */
+    long limit() {
+        return heap.limit();
+    }
+
+    /** Returns the most memory that the heap can give to all replies. */
+    long utmostBytes() {
+        return heap.utmostBytes();
+    }
+
+    /** Returns whether a command can get more memory at all, if necessary by disconnecting all slow readers. */
+    synchronized boolean canEverFit(long bytes) {
+        return workBytes + bytes <= heap.utmostBytes();
     }
 
     public long maxBytes() {
-        return maxBytes;
+        return heap.maxBytes();
     }
 
     /** Returns whether more than half of the limit is in use. */
@@ -121,7 +147,7 @@ public final class ReplyMemory {
 
     /** Returns whether another reply of the given size fits without disconnecting a client. */
     synchronized boolean fits(long bytes) {
-        return totalBytes + workBytes + closingBytes + bytes <= maxBytes;
+        return totalBytes + workBytes + closingBytes + bytes <= limit();
     }
 
     /**
@@ -133,14 +159,17 @@ public final class ReplyMemory {
         if (bytes > 0) {
             // If a client's commands run concurrently, maxUnreadBytes does not stop the commands that have already
             // started.
-            disconnectSlowest(totalBytes > maxBytes ? 0 : 1);
+            disconnectSlowest(totalBytes > limit() ? 0 : 1);
             totalChanged();
+        } else {
+            heap.set(totalBytes + workBytes + closingBytes);
         }
     }
 
     /** Unread replies can always use a quarter of the limit, so that a large command disconnects no prompt reader. */
     private void disconnectSlowest(int sparedAccounts) {
-        while (totalBytes > Math.max(maxBytes / 4, maxBytes - workBytes) && accounts.size() > sparedAccounts) {
+        long limit = limit();
+        while (totalBytes > Math.max(limit / 4, limit - workBytes) && accounts.size() > sparedAccounts) {
             Account slowest = accounts.iterator().next();
             long before = totalBytes;
             empty(slowest);
@@ -178,13 +207,14 @@ public final class ReplyMemory {
     }
 
     private void totalChanged() {
-        scarce = totalBytes > maxBytes / 2;
+        heap.set(totalBytes + workBytes + closingBytes);
+        scarce = totalBytes > limit() / 2;
         waiting.removeIf(read ->
                 read.room().isDone() || (hasRoomFor(read.bytes()) && read.room().complete(true)));
     }
 
     private boolean hasRoomFor(long bytes) {
-        return closingBytes == 0 && (totalBytes == 0 || totalBytes + bytes <= maxBytes);
+        return closingBytes == 0 && (totalBytes == 0 || totalBytes + bytes <= limit());
     }
 
     private void change(Account account, Reply reply, int sign) {

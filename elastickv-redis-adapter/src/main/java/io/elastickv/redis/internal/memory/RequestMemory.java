@@ -1,6 +1,8 @@
 package io.elastickv.redis.internal.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -24,10 +26,12 @@ public final class RequestMemory {
     /** A connection's bytes are counted in steps of this size, so that small commands change no shared state. */
     private static final int STEP_BYTES = 8 * 1024;
 
-    private final long maxBytes;
     private final long maxKeptBytes;
-    private final AtomicLong totalBytes = new AtomicLong();
+    private final HeapAccount totalBytes;
     private final AtomicLong totalKeptBytes = new AtomicLong();
+
+    /** The kept memory without the discount that lets one connection keep more than all connections together. */
+    private final HeapAccount keptOnHeap = HeapAccount.open(HeapUse.CLIENTS, Long.MAX_VALUE);
 
     @GuardedBy("this")
     private final Set<Account> waiting = new LinkedHashSet<>();
@@ -42,7 +46,7 @@ public final class RequestMemory {
      * @param maxKeptBytes the limit for the kept memory
      */
     public RequestMemory(long maxBytes, long maxKeptBytes) {
-        this.maxBytes = maxBytes;
+        this.totalBytes = HeapAccount.open(HeapUse.REQUESTS, maxBytes);
         this.maxKeptBytes = maxKeptBytes;
     }
 
@@ -69,7 +73,7 @@ public final class RequestMemory {
             bytes += change;
             long rounded = bytes - bytes % STEP_BYTES;
             if (rounded != reportedBytes) {
-                totalBytes.addAndGet(rounded - reportedBytes);
+                totalBytes.add(rounded - reportedBytes);
                 reportedBytes = rounded;
                 if (change < 0 && turn != null) {
                     released(this);
@@ -79,7 +83,7 @@ public final class RequestMemory {
 
         /** Returns whether the connection must not accept another command for now. */
         public boolean mustWait() {
-            return wantedBytes > 0 || (reportedBytes > 0 && totalBytes.get() > maxBytes);
+            return wantedBytes > 0 || (reportedBytes > 0 && totalBytes.isExceeded());
         }
 
         /**
@@ -130,6 +134,7 @@ public final class RequestMemory {
         public void keep(long total) {
             if (total != keptBytes) {
                 totalKeptBytes.addAndGet(sharedPart(total) - sharedPart(keptBytes));
+                keptOnHeap.add(total - keptBytes);
                 keptBytes = total;
             }
         }
@@ -138,6 +143,7 @@ public final class RequestMemory {
         public boolean mayKeep(long more) {
             long limit = keptBytes + more <= STEP_BYTES ? maxKeptBytes : maxKeptBytes - maxKeptBytes / 8;
             return keptBytes + more <= 2 * maxKeptBytes
+                    && (keptBytes + more <= STEP_BYTES || keptOnHeap.bytes() + more <= keptOnHeap.limit())
                     && totalKeptBytes.get() - sharedPart(keptBytes) + sharedPart(keptBytes + more) <= limit;
         }
 
@@ -166,21 +172,21 @@ public final class RequestMemory {
 
     private boolean tryReserve(Account account, long bytes) {
         long more = bytes - account.arrivingBytes;
-        long excess = totalBytes.get() + more - maxBytes;
+        long excess = totalBytes.bytes() + more - totalBytes.limit();
         Account holder = turn;
         if (excess > 0 && holder == null) {
             turn = account;
         } else if (holder != null && holder != account && excess > holder.arrivingBytes) {
             return false;
         }
-        totalBytes.addAndGet(more);
+        totalBytes.add(more);
         account.arrivingBytes = bytes;
         return true;
     }
 
     private synchronized void endReservation(Account account) {
         waiting.remove(account);
-        totalBytes.addAndGet(-account.arrivingBytes);
+        totalBytes.add(-account.arrivingBytes);
         account.arrivingBytes = 0;
         account.wantedBytes = 0;
         released(account);
@@ -188,7 +194,7 @@ public final class RequestMemory {
 
     /** Ends the turn once its commands have finished or fit, and resumes the waiting connections that now have room. */
     private synchronized void released(Account account) {
-        if (totalBytes.get() <= maxBytes || (turn == account && account.arrivingBytes + account.reportedBytes == 0)) {
+        if (!totalBytes.isExceeded() || (turn == account && account.arrivingBytes + account.reportedBytes == 0)) {
             turn = null;
         }
         for (Iterator<Account> queue = waiting.iterator(); queue.hasNext(); ) {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A command counts its memory in a {@link Lease} while the memory grows. All leases share a quarter of the
  * {@link ReplyMemory}. A command that finds no room there waits for the <em>turn</em>, which one command holds at a
- * time. That command may grow up to the limits of a single command and never waits again, so some command always makes
- * progress.
+ * time. That command may grow up to the limits of a single command or of the free heap, and never waits again, so some
+ * command always makes progress.
  */
 public final class WorkMemory {
     /** The instance that the adapters of this JVM share. */
@@ -98,7 +98,9 @@ public final class WorkMemory {
 
         @Override
         public synchronized long room() {
-            return granted != null ? maxBytes - usedBytes : Math.min(maxBytes - usedBytes, replies.maxBytes() / 8);
+            return granted != null
+                    ? Math.min(maxBytes, replies.utmostBytes()) - usedBytes
+                    : Math.min(maxBytes - usedBytes, replies.limit() / 8);
         }
 
         @Override
@@ -140,7 +142,18 @@ public final class WorkMemory {
         public CompletableFuture<?> whenAdded(long bytes) {
             return grow(bytes)
                     ? CompletableFuture.completedFuture(true)
-                    : whenTurn().thenApply(mine -> grow(bytes));
+                    : (hasTurn() ? CompletableFuture.completedFuture(true) : whenTurn()).thenApply(mine -> {
+                        if (!grow(bytes)) {
+                            throw overloaded();
+                        }
+                        return true;
+                    });
+        }
+
+        private boolean hasTurn() {
+            synchronized (WorkMemory.this) {
+                return turn == this;
+            }
         }
 
         private CompletableFuture<Boolean> whenTurn() {
@@ -150,7 +163,7 @@ public final class WorkMemory {
             return mine.completeOnTimeout(false, patience.toNanos(), TimeUnit.NANOSECONDS)
                     .thenApply(inTime -> {
                         if (!inTime) {
-                            throw new OverloadedException(BUSY, Duration.ofMillis(100));
+                            throw overloaded();
                         }
                         return true;
                     });
@@ -209,13 +222,19 @@ public final class WorkMemory {
         return start(maxBytes, timeout, lease -> lease.whenTurn().thenCompose(mine -> work.apply(lease)));
     }
 
+    private static OverloadedException overloaded() {
+        return new OverloadedException(BUSY, Duration.ofMillis(100));
+    }
+
     private synchronized boolean reserve(Lease lease, long bytes) {
         if (turn != lease) {
-            if (sharedBytes + bytes > replies.maxBytes() / 4 || !replies.fits(bytes)) {
+            if (sharedBytes + bytes > replies.limit() / 4 || !replies.fits(bytes)) {
                 return false;
             }
             sharedBytes += bytes;
             lease.sharedPart += bytes;
+        } else if (!replies.canEverFit(bytes)) {
+            return false;
         }
         replies.adjustWork(bytes);
         return true;
@@ -246,7 +265,7 @@ public final class WorkMemory {
             turn = next;
             CompletableFuture<Boolean> granted = Objects.requireNonNull(next.granted);
             CompletableFuture<?> unused =
-                    replies.whenRoomFor(replies.maxBytes() / 2).thenRunAsync(() -> granted.complete(true), UNLOCKED);
+                    replies.whenRoomFor(replies.limit() / 2).thenRunAsync(() -> granted.complete(true), UNLOCKED);
         }
     }
 }

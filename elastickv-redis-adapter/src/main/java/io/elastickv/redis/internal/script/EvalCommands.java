@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.script;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
@@ -39,8 +40,7 @@ final class EvalCommands {
         this.limits =
                 new ScriptLimits(server.config().scriptTime(), server.config().scriptMemoryBytes());
         this.store = store;
-        this.cache = new ScriptCache(
-                engine, limits, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16));
+        this.cache = new ScriptCache(engine, limits, Math.min(64L << 20, HeapBudget.HEAP_BYTES / 16));
     }
 
     void define(CommandTable table, CommandSpec script) {

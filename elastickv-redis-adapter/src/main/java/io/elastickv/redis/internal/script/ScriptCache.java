@@ -1,5 +1,7 @@
 package io.elastickv.redis.internal.script;
 
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -10,14 +12,14 @@ final class ScriptCache {
 
     private final ScriptEngine engine;
     private final ScriptLimits limits;
-    private final long capacityBytes;
+    private final HeapAccount bytes;
     private final Map<String, Script> scripts = new LinkedHashMap<>(16, 0.75f, true);
-    private long bytes;
 
     ScriptCache(ScriptEngine engine, ScriptLimits limits, long capacityBytes) {
         this.engine = engine;
         this.limits = limits;
-        this.capacityBytes = capacityBytes;
+        this.bytes = HeapAccount.open(HeapUse.CACHES, capacityBytes);
+        bytes.whenExceeded(this::shrink);
     }
 
     synchronized @Nullable Script find(String sha) {
@@ -36,11 +38,15 @@ final class ScriptCache {
 
     private synchronized void add(Script script) {
         if (scripts.putIfAbsent(script.sha(), script) == null) {
-            bytes += script.code().weight();
+            bytes.add(script.code().weight());
         }
+        shrink();
+    }
+
+    private synchronized void shrink() {
         Iterator<Script> oldestFirst = scripts.values().iterator();
-        while (bytes > capacityBytes && scripts.size() > 1) {
-            bytes -= oldestFirst.next().code().weight();
+        while (bytes.isExceeded() && scripts.size() > 1) {
+            bytes.add(-oldestFirst.next().code().weight());
             oldestFirst.remove();
         }
     }

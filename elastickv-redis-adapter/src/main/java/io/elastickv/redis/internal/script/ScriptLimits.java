@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.script;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.time.Duration;
 
@@ -19,7 +20,7 @@ public record ScriptLimits(Duration time, long memoryBytes) {
 
     /** Returns the default memory limit: an eighth of the heap, but at most 64 MiB. */
     public static long defaultMemoryBytes() {
-        return Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+        return Math.min(64L << 20, HeapBudget.HEAP_BYTES / 8);
     }
 
     /**

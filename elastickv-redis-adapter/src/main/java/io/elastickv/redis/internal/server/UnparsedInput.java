@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -19,7 +20,7 @@ final class UnparsedInput {
      * heap.
      */
     static RecvByteBufAllocator readSizes(int maxClients) {
-        long share = Runtime.getRuntime().maxMemory() / 4 / maxClients;
+        long share = HeapBudget.HEAP_BYTES / 4 / maxClients;
         return new AdaptiveRecvByteBufAllocator(
                 64, 2048, (int) Math.max(MIN_READ_BYTES, Math.min(MAX_READ_BYTES, share)));
     }

@@ -1,5 +1,8 @@
 package io.elastickv.rocksdb.internal.db;
 
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -33,16 +36,28 @@ public final class RowCache {
     private static WeakReference<RowCache> shared = new WeakReference<>(null);
 
     private final Ring[] rings = new Ring[RINGS];
+    private final HeapAccount memory;
 
     RowCache(long bytes) {
-        int chunks = (int) Math.max(1, bytes / RINGS / (CHUNK_BYTES + CELLS_PER_CHUNK * Long.BYTES));
-        Arrays.setAll(rings, i -> new Ring(chunks));
+        memory = HeapAccount.open(HeapUse.CACHES, bytes);
+        Arrays.setAll(rings, i -> new Ring(chunksFor(memory.limit())));
+        memory.whenExceeded(() -> resize(memory.limit() / 4 * 3));
+    }
+
+    private static int chunksFor(long bytes) {
+        return (int) Math.max(1, bytes / RINGS / (CHUNK_BYTES + CELLS_PER_CHUNK * Long.BYTES));
+    }
+
+    /** Drops all rows if the size changes. */
+    private void resize(long bytes) {
+        for (Ring ring : rings) {
+            ring.resize(chunksFor(bytes));
+        }
     }
 
     /** Returns the part of a node's memory that the cache uses. */
     static long shareOf(long memoryBytes) {
-        return Math.min(
-                Math.min(MAX_BYTES, memoryBytes / 5), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        return Math.min(Math.min(MAX_BYTES, memoryBytes / 5), HeapBudget.HEAP_BYTES / HEAP_DIVISOR);
     }
 
     /** Returns the one cache for all nodes of this JVM, which share the heap. The first node chooses the size. */
@@ -80,21 +95,35 @@ public final class RowCache {
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // All chunks come from ByteBuffer.allocate.
-    private static final class Ring {
-        private final ByteBuffer[] chunks;
-        private final long capacity;
+    private final class Ring {
+        private ByteBuffer[] chunks = {};
+        private long capacity;
+        private long heapBytes;
 
         /** The hash table. A cell has the position of a row, followed by some bits of the row's hash. */
-        private final long[] cells;
+        private long[] cells = {};
 
         /** The position of the next row. Positions only grow, and start so high that an empty cell counts as old. */
         private long end;
 
         Ring(int chunkCount) {
+            resize(chunkCount);
+        }
+
+        synchronized void resize(int chunkCount) {
+            if (chunkCount == chunks.length) {
+                return;
+            }
+            count((long) chunkCount * CELLS_PER_CHUNK * Long.BYTES - heapBytes);
             chunks = new ByteBuffer[chunkCount];
             capacity = (long) chunkCount * CHUNK_BYTES;
             cells = new long[chunkCount * CELLS_PER_CHUNK];
             end = 2 * capacity;
+        }
+
+        private void count(long bytes) {
+            heapBytes += bytes;
+            memory.add(bytes);
         }
 
         synchronized byte @Nullable [] get(int hash, long generation, byte[] key) {
@@ -115,6 +144,13 @@ public final class RowCache {
         }
 
         synchronized void put(int hash, long generation, byte[] key, byte[] value, boolean add) {
+            if (add && end >= 3 * capacity) {
+                // A ring that has shrunk and is full grows again, in steps that are worth the loss of its rows.
+                int allowed = chunksFor(memory.limit());
+                if (allowed >= Math.min(2 * chunks.length, chunksFor(memory.maxBytes()))) {
+                    resize(allowed);
+                }
+            }
             int found = find(hash, generation, key);
             if (found < 0 && !add) {
                 return;
@@ -163,6 +199,7 @@ public final class RowCache {
             int index = (int) (position / CHUNK_BYTES % chunks.length);
             if (chunks[index] == null) {
                 chunks[index] = ByteBuffer.allocate(CHUNK_BYTES);
+                count(CHUNK_BYTES);
             }
             return chunks[index].position((int) (position % CHUNK_BYTES));
         }

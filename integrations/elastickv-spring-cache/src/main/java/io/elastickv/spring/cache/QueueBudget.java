@@ -1,24 +1,25 @@
 package io.elastickv.spring.cache;
 
-import java.util.concurrent.atomic.AtomicLong;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 
 /** The heap that the background writes of all caches of one manager may use together. Thread-safe. */
 final class QueueBudget {
-    private final long maxBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    private final HeapAccount account;
 
     QueueBudget(long maxBytes) {
-        this.maxBytes = maxBytes;
+        this.account = HeapAccount.open(HeapUse.REQUESTS, maxBytes);
     }
 
     /** Returns a budget of 32 MiB, or of an eighth of the heap if that is less. */
     static QueueBudget forThisHeap() {
-        return new QueueBudget(Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8));
+        return new QueueBudget(Math.min(32L << 20, HeapBudget.HEAP_BYTES / 8));
     }
 
     /** Records that the queues have grown, or that they have shrunk if the number is negative. */
     void add(long bytes) {
-        usedBytes.addAndGet(bytes);
+        account.add(bytes);
     }
 
     /**
@@ -26,10 +27,10 @@ final class QueueBudget {
      * that the other half stays available for queued removals.
      */
     boolean hasRoomForValue(int length) {
-        return usedBytes.get() + length <= maxBytes / 2;
+        return account.bytes() + length <= account.limit() / 2;
     }
 
     boolean isExceeded() {
-        return usedBytes.get() > maxBytes;
+        return account.isExceeded();
     }
 }

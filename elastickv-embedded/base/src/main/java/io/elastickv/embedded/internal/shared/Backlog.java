@@ -1,11 +1,14 @@
 package io.elastickv.embedded.internal.shared;
 
-import java.util.Collections;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of the messages that wait for the subscribers of one node. Each subscriber has a limit of its own,
@@ -19,23 +22,34 @@ public final class Backlog {
     /** The approximate memory of one place in a subscriber's queue. */
     private static final int PLACE_BYTES = 64;
 
-    private final long maxBytes;
+    private final HeapAccount total;
     private final Set<Account> accountsInUse = new LinkedHashSet<>();
 
     /** The number of queues in which each message waits. */
     @SuppressWarnings("IdentityHashMapUsage") // Equal messages occupy separate memory.
     private final Map<Message, Integer> places = new IdentityHashMap<>();
 
-    private long totalBytes;
-
     /** Creates a backlog whose subscribers may together hold {@code maxBytes}. */
     public Backlog(long maxBytes) {
-        this.maxBytes = maxBytes;
+        this.total = HeapAccount.open(HeapUse.SUBSCRIBERS, maxBytes);
+        total.whenExceeded(() -> overflow(longest()));
+    }
+
+    private synchronized @Nullable Account longest() {
+        return accountsInUse.stream()
+                .max(Comparator.comparingLong(each -> each.ownBytes))
+                .orElse(null);
+    }
+
+    private static void overflow(@Nullable Account account) {
+        if (account != null) {
+            account.onOverflow.run();
+        }
     }
 
     /** Creates a backlog that may use an eighth of the heap. */
     public static Backlog forHeap() {
-        return new Backlog(Runtime.getRuntime().maxMemory() / 8);
+        return new Backlog(HeapBudget.HEAP_BYTES / 8);
     }
 
     /**
@@ -68,17 +82,15 @@ public final class Backlog {
             synchronized (Backlog.this) {
                 long content = MESSAGE_BYTES + (long) message.size();
                 ownBytes += PLACE_BYTES + content;
-                totalBytes += PLACE_BYTES + (places.merge(message, 1, Integer::sum) == 1 ? content : 0);
+                total.add(PLACE_BYTES + (places.merge(message, 1, Integer::sum) == 1 ? content : 0));
                 accountsInUse.add(this);
                 if (ownBytes > maxOwnBytes) {
                     overflowing = this;
-                } else if (totalBytes > maxBytes) {
-                    overflowing = Collections.max(accountsInUse, Comparator.comparingLong(each -> each.ownBytes));
+                } else if (total.isExceeded()) {
+                    overflowing = longest();
                 }
             }
-            if (overflowing != null) {
-                overflowing.onOverflow.run();
-            }
+            overflow(overflowing);
         }
 
         /** Stops counting a message that the subscriber has processed or dropped. */
@@ -87,7 +99,7 @@ public final class Backlog {
                 long content = MESSAGE_BYTES + (long) message.size();
                 boolean last = places.computeIfPresent(message, (same, count) -> count == 1 ? null : count - 1) == null;
                 ownBytes -= PLACE_BYTES + content;
-                totalBytes -= PLACE_BYTES + (last ? content : 0);
+                total.add(-PLACE_BYTES - (last ? content : 0));
                 if (ownBytes == 0) {
                     accountsInUse.remove(this);
                 }

@@ -5,6 +5,9 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -59,7 +62,7 @@ public final class ExpiryChecks {
     private record Work(Check check, Supplier<CompletableFuture<Boolean>> action) {}
 
     final Host host;
-    private final long maxBytes;
+    private final HeapAccount memory;
     private final AtomicInteger startRequests = new AtomicInteger();
 
     /** The latest work for each key in {@link #fresh} or {@link #failed}, so that a key waits only once. */
@@ -76,9 +79,6 @@ public final class ExpiryChecks {
     private int inFlight;
 
     @GuardedBy("this")
-    private long bytes;
-
-    @GuardedBy("this")
     private long submitted;
 
     /** The checks with lower numbers began before {@link #finish} was called, and {@link #owed} of them remain. */
@@ -92,12 +92,12 @@ public final class ExpiryChecks {
     private CompletableFuture<Boolean> finished = CompletableFuture.completedFuture(true);
 
     public ExpiryChecks(Host host) {
-        this(host, Runtime.getRuntime().maxMemory() / 6);
+        this(host, HeapBudget.HEAP_BYTES / 6);
     }
 
     ExpiryChecks(Host host, long maxBytes) {
         this.host = host;
-        this.maxBytes = maxBytes;
+        this.memory = HeapAccount.open(HeapUse.REQUESTS, maxBytes);
     }
 
     /** Queues a check, and returns a future that completes after the first attempt. */
@@ -113,7 +113,7 @@ public final class ExpiryChecks {
             Work earlier = waiting.get(subject);
             if (earlier != null) {
                 check = earlier.check;
-            } else if (bytes >= maxBytes) {
+            } else if (memory.bytes() >= memory.limit()) {
                 throw new OverloadedException(
                         "Too many entries are waiting for an extension of their time to idle. Retry later, and"
                                 + " read fewer keys at a time.",
@@ -121,7 +121,7 @@ public final class ExpiryChecks {
             } else {
                 check = new Check(subject, submitted++, expiresMillis, giveUpMillis, new CompletableFuture<>());
                 fresh.add(check);
-                bytes += CHECK_BYTES + key.length();
+                memory.add((long) CHECK_BYTES + key.length());
             }
             waiting.put(subject, new Work(check, action));
         }
@@ -131,7 +131,7 @@ public final class ExpiryChecks {
 
     /** Returns whether the queue is filling up, or could take longer than the given time at a millisecond per check. */
     synchronized boolean lagsBehind(long millis) {
-        return fresh.size() >= millis || bytes > maxBytes / 4;
+        return fresh.size() >= millis || memory.bytes() > memory.limit() / 4;
     }
 
     /** Returns a future that completes when the present checks have ended, have stalled, or have taken too long. */
@@ -205,7 +205,7 @@ public final class ExpiryChecks {
             if (repeat && waiting.putIfAbsent(check.subject, work) == null) {
                 failed.add(check);
             } else {
-                bytes -= CHECK_BYTES + check.subject.key.length();
+                memory.add((long) -CHECK_BYTES - check.subject.key.length());
                 if (check.number < owedBelow && --owed == 0) {
                     finished.complete(true);
                 }

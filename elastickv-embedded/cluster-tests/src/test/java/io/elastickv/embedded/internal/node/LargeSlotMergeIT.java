@@ -22,8 +22,8 @@ import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
@@ -250,7 +250,7 @@ final class LargeSlotMergeIT {
                 .customize((i, builder) -> builder.memoryLimit(memoryBytes))
                 .startAndAwaitReady()) {
             awaitVersion(cluster.node(0), ClusterVersion.CURRENT);
-            long freeBytes = MemoryLimits.heapDataBytes(memoryBytes) - StoredBytes.HEAP.total();
+            long freeBytes = HeapBudget.maxDataBytes(memoryBytes) - StoredBytes.HEAP.total();
             int keys = (int) (0.65 * freeBytes / valueBytes);
             fill(cluster.store(0), keys, valueBytes);
             assertThatThrownBy(() -> cluster.node(0).admin().mergeShards(0, PATIENCE))

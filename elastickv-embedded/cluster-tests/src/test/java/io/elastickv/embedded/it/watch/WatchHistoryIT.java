@@ -21,8 +21,8 @@ import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.ServicesFixture;
 import io.elastickv.embedded.TestEngine;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ final class WatchHistoryIT {
             cluster.running().forEach(ServicesFixture::awaitThirdVersion);
             // The three nodes run in one JVM, and each node's memory check counts the data of all three. Each value
             // therefore counts three times.
-            long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / 3 / VALUE.length();
+            long fitting = (HeapBudget.maxDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / 3 / VALUE.length();
             DistributedMap<Long, Bytes> watched = mapOf(cluster.node(0), "watched");
             WatchCursor old = watched.watch().now();
             LongStream.range(0, 2 * fitting).forEach(i -> watched.put(0L, VALUE));
@@ -117,7 +117,7 @@ final class WatchHistoryIT {
                 .startAndAwaitReady()) {
             cluster.running().forEach(ServicesFixture::awaitThirdVersion);
             ElastickvNode node = cluster.node(0);
-            long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / VALUE.length();
+            long fitting = (HeapBudget.maxDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / VALUE.length();
             // All nodes run in one JVM, and each node's memory check counts the data of all nodes. With this much data,
             // a second replica of shard 0 fits only if the watch history is dropped.
             keysOfShard(node, 0)

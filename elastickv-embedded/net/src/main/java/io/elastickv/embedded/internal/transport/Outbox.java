@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.transport;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,7 +40,12 @@ public final class Outbox {
     private static final int POOLED_FRAMES = 3;
 
     private final int headerBytes;
-    private final int maxBytes;
+
+    /** Counts the items that are too large for a frame. */
+    private final HeapAccount large;
+
+    /** Counts the items in frames. */
+    private final HeapAccount framed;
 
     @GuardedBy("this")
     private final ArrayDeque<OutFrame> sealed = new ArrayDeque<>();
@@ -69,7 +76,8 @@ public final class Outbox {
 
     public Outbox(int headerBytes, int maxBytes) {
         this.headerBytes = headerBytes;
-        this.maxBytes = maxBytes;
+        this.large = HeapAccount.open(HeapUse.NETWORK, maxBytes);
+        this.framed = HeapAccount.open(HeapUse.NETWORK, maxBytes);
     }
 
     /** A frame of small items, with space reserved for the header at the front. */
@@ -138,7 +146,7 @@ public final class Outbox {
                 return false;
             }
             Frames.putGroup(frame.buffer, groupId, m, size);
-            bytes += itemBytes;
+            framed.add(itemBytes);
             return true;
         }
     }
@@ -156,7 +164,7 @@ public final class Outbox {
             }
             Frames.putRequest(frame.buffer, call.id, method, m, size);
             call.frame = frame.number;
-            bytes += itemBytes;
+            framed.add(itemBytes);
             return true;
         }
     }
@@ -173,7 +181,7 @@ public final class Outbox {
                 return false;
             }
             Frames.putResponse(frame.buffer, id, incarnation, status, m, size);
-            bytes += itemBytes;
+            framed.add(itemBytes);
             return true;
         }
     }
@@ -185,7 +193,7 @@ public final class Outbox {
             return false;
         }
         frame.buffer.put(type).putLong(stamp);
-        bytes += Frames.PING_BYTES;
+        framed.add(Frames.PING_BYTES);
         return true;
     }
 
@@ -193,7 +201,7 @@ public final class Outbox {
         OutFrame frame = roomFor(1);
         if (frame != null) {
             frame.buffer.put(Frames.GOODBYE);
-            bytes++;
+            framed.add(1);
         }
     }
 
@@ -214,10 +222,9 @@ public final class Outbox {
     private boolean addLarge(int itemBytes, PendingCalls.@Nullable Call call, boolean now, ItemWriter writer) {
         synchronized (this) {
             // Reserve the space before allocating, so that an item that does not fit is never allocated.
-            if (largeBytes > 0 && largeBytes + itemBytes > maxBytes) {
+            if (!large.tryAdd(itemBytes)) {
                 return false;
             }
-            largeBytes += itemBytes;
         }
         try {
             Transfer transfer = new Transfer(itemBytes, writer, call);
@@ -228,9 +235,7 @@ public final class Outbox {
                 transfers.add(transfer);
             }
         } catch (RuntimeException | OutOfMemoryError e) {
-            synchronized (this) {
-                largeBytes -= itemBytes;
-            }
+            large.add(-itemBytes);
             throw e;
         }
         return true;
@@ -239,7 +244,7 @@ public final class Outbox {
     /** Returns a frame with room for {@code itemBytes} more bytes, or null if the outbox is full. */
     @GuardedBy("this")
     private @Nullable OutFrame roomFor(int itemBytes) {
-        if (bytes + itemBytes > maxBytes) {
+        if (framed.bytes() + itemBytes > framed.limit()) {
             return null;
         }
         OutFrame frame = filling;
@@ -286,7 +291,7 @@ public final class Outbox {
         }
         if (frame != null) {
             frame.buffer.flip();
-            bytes -= frame.buffer.limit() - headerBytes;
+            framed.add(headerBytes - (long) frame.buffer.limit());
         }
         return frame;
     }
@@ -305,7 +310,7 @@ public final class Outbox {
     public synchronized void endTransfer(Transfer transfer) {
         if (transfers.peek() == transfer) { // The transfer may have been dropped in the meantime.
             transfers.remove();
-            largeBytes -= transfer.size;
+            large.add(-transfer.size);
         }
     }
 
@@ -319,7 +324,7 @@ public final class Outbox {
     }
 
     public synchronized long waitingBytes() {
-        return bytes + largeBytes;
+        return framed.bytes() + large.bytes();
     }
 
     /**
@@ -331,13 +336,13 @@ public final class Outbox {
      */
     public synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);
-        long lostBytes = bytes + largeBytes;
+        long lostBytes = framed.bytes() + large.bytes();
         transfers.clear();
         sealed.clear();
         jgroups.clear();
         filling = null;
-        bytes = 0;
-        largeBytes = 0;
+        framed.set(0);
+        large.set(0);
         jgroupsBytes = 0;
         return new Dropped(nextFrame - 1, lost, lostBytes);
     }

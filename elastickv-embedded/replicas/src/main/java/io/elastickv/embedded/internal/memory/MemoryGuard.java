@@ -1,14 +1,16 @@
 package io.elastickv.embedded.internal.memory;
 
 import io.elastickv.api.MemoryInfo;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Path;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether a node has room for more data.
  *
- * <p>What the guard measures depends on the storage. With heap storage, the guard counts the stored bytes; the garbage
- * collector's figures are unsuitable because they include garbage. With off-heap storage, the guard measures the memory
+ * <p>What the guard measures depends on the storage. With heap storage, the guard compares the stored bytes with the
+ * room that the {@link HeapBudget} leaves beside the application. With off-heap storage, the guard measures the memory
  * of the whole process, because the operating system kills a process that uses too much. Only one thread may call
  * {@link #poll}.
  */
@@ -56,12 +58,11 @@ public final class MemoryGuard {
     /** One round of eviction releases this fraction of the capacity. Several nodes may evict from a shard at once. */
     private static final double EVICTION_STEP = 0.01;
 
-    /**
-     * The maximum amount of stored data on the heap. With off-heap storage, the only stored data on the heap is a set
-     * of counters for each map.
-     */
-    private static final long HEAP_BYTES =
-            MemoryLimits.heapDataBytes(Runtime.getRuntime().maxMemory());
+    /** The maximum amount of stored data on the heap. Off-heap storage keeps only indexes and counters there. */
+    private static final long HEAP_BYTES = HeapBudget.maxDataBytes(HeapBudget.HEAP_BYTES);
+
+    /** The {@link #usedHeapFraction} at which the data endangers the JVM, and at which indexes are dropped. */
+    private static final double DANGER = 1.15;
 
     private final String node;
     private final long limitBytes;
@@ -69,6 +70,9 @@ public final class MemoryGuard {
     private final @Nullable LongSupplier processBytes;
     private final long heapBytes;
     private final LongSupplier storedOnHeap;
+
+    /** Set before the guard is published, unless the heap is simulated. */
+    private @Nullable HeapBudget budget;
 
     /** Set before the guard is published if the entries are on disk. The other fields then describe only the heap. */
     private @Nullable DiskGuard disk;
@@ -131,14 +135,32 @@ public final class MemoryGuard {
     public static MemoryGuard of(String node, StorageKind engine, @Nullable Long chosenBytes) {
         ProcessMemory process = new ProcessMemory(Path.of("/"));
         long limit = chosenBytes != null ? chosenBytes : process.limitBytes();
-        return engine == StorageKind.HEAP
+        MemoryGuard guard = engine == StorageKind.HEAP
                 ? new MemoryGuard(
                         node,
-                        MemoryLimits.heapDataBytes(
-                                Math.min(limit, Runtime.getRuntime().maxMemory())),
+                        HeapBudget.maxDataBytes(Math.min(limit, HeapBudget.HEAP_BYTES)),
                         StoredBytes.HEAP::total,
                         null)
                 : new MemoryGuard(node, limit, StoredBytes.OFF_HEAP::total, process::usedBytes);
+        guard.budget = HeapBudget.JVM;
+        return guard;
+    }
+
+    /** Returns the most data that the heap may hold, however little the application uses. */
+    private long maxHeapBytes() {
+        return processBytes == null ? limitBytes : heapBytes;
+    }
+
+    /** Returns the data that the heap may hold now. */
+    private long heapLimit() {
+        return budget == null ? maxHeapBytes() : Math.min(maxHeapBytes(), budget.dataLimitBytes());
+    }
+
+    /** Returns a future that completes when {@link #room} reliably says whether a replica fits. Never fails. */
+    public CompletableFuture<?> whenRoomIsKnown(DataSize replica) {
+        return budget == null
+                ? CompletableFuture.completedFuture(true)
+                : budget.whenKnownToFit(room().heapBytes(replica));
     }
 
     /** Returns a guard for a node that stores its entries on disk, and keeps only counters and services on the heap. */
@@ -150,12 +172,13 @@ public final class MemoryGuard {
 
     /** Describes the node's memory limits for the log. */
     public String describe() {
-        String heap = "a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB";
+        String heap = "a heap of " + (HeapBudget.HEAP_BYTES >> 20) + " MiB";
         if (disk != null) {
             return "values on disk, with " + heap;
         }
         if (processBytes == null) {
-            return "values on the heap, using up to " + (limitBytes >> 20) + " MiB of " + heap;
+            return "values on the heap, using up to " + (limitBytes >> 20) + " MiB of " + heap
+                    + " as far as the application leaves room";
         }
         return "values off heap, in addition to " + heap
                 + (limitBytes == ProcessMemory.UNLIMITED
@@ -170,7 +193,7 @@ public final class MemoryGuard {
      * even with off-heap storage, because the history's index is on the heap.
      */
     public long historyCapacityBytes() {
-        return Math.min(limitBytes, heapBytes);
+        return Math.min(Math.min(limitBytes, heapBytes), heapLimit());
     }
 
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
@@ -196,7 +219,7 @@ public final class MemoryGuard {
         }
         long stored = Math.max(0, storedBytes.getAsLong());
         if (processBytes == null) {
-            return new MemoryInfo(node, false, stored, stored, OptionalLong.of(limitBytes), full);
+            return new MemoryInfo(node, false, stored, stored, OptionalLong.of(heapLimit()), full);
         }
         OptionalLong limit = limitBytes == ProcessMemory.UNLIMITED
                 ? OptionalLong.empty()
@@ -217,10 +240,15 @@ public final class MemoryGuard {
 
     /** Returns the used fraction of the heap that stored data and indexes may occupy. Any thread may call this. */
     public double usedHeapFraction() {
-        double builds = (double) StoredBytes.INDEX_BUILDS.total();
-        return processBytes == null
-                ? (builds + storedBytes.getAsLong() - droppableBytes) / limitBytes
-                : (builds + storedOnHeap.getAsLong()) / heapBytes;
+        double used = (double) StoredBytes.INDEX_BUILDS.total()
+                + (processBytes == null ? storedBytes.getAsLong() - droppableBytes : storedOnHeap.getAsLong());
+        double fraction = used / heapLimit();
+        if (budget == null || fraction <= 1) {
+            return fraction;
+        }
+        // The application has pushed the limit below the data. An index stays for as long as the heap can hold it.
+        double ofUtmost = DANGER * used / Math.max(1, budget.utmostDataBytes());
+        return Math.min(fraction, Math.max(1, Math.max(used / maxHeapBytes(), ofUtmost)));
     }
 
     /** Returns how much more data the node can take before it is full. Any thread may call this. */
@@ -237,10 +265,11 @@ public final class MemoryGuard {
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
+        long heapLimit = heapLimit();
         if (processBytes == null) {
-            return new MemoryRoom(false, new Pool(limitBytes - stored + historyBytes, limitBytes), Pool.UNLIMITED);
+            return new MemoryRoom(false, new Pool(heapLimit - stored + historyBytes, heapLimit), Pool.UNLIMITED);
         }
-        Pool heap = new Pool(heapBytes - storedOnHeap.getAsLong(), heapBytes);
+        Pool heap = new Pool(heapLimit - storedOnHeap.getAsLong(), heapLimit);
         long used = processBytes.getAsLong();
         if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
@@ -257,7 +286,7 @@ public final class MemoryGuard {
     public boolean poll() {
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
-        capacityBytes = processBytes == null ? limitBytes : estimateCapacity(stored, processBytes);
+        capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);
         if ((reached != null) == full) {
             return false;
         }
@@ -278,7 +307,8 @@ public final class MemoryGuard {
     public boolean hasMuchData() {
         return disk != null
                 || full
-                || storedBytes.getAsLong() > (processBytes == null ? 1 : NEGLIGIBLE) * limitBytes / 2;
+                || storedBytes.getAsLong()
+                        > (processBytes == null ? (double) heapLimit() : NEGLIGIBLE * limitBytes) / 2;
     }
 
     /** Returns how much data the next round of eviction should delete, or 0. Any thread may call this. */
@@ -308,6 +338,15 @@ public final class MemoryGuard {
 
     /** Describes the limit that the node has reached and how to make room. Returns null if the node has room. */
     private @Nullable String reachedLimit(long stored) {
+        long heapLimit = heapLimit();
+        if (budget != null
+                && heapLimit < maxHeapBytes()
+                && reaches(processBytes == null ? stored : storedOnHeap.getAsLong(), heapLimit)) {
+            return "The application uses " + (budget.applicationBytes() >> 20) + " MiB of the heap of "
+                    + (HeapBudget.HEAP_BYTES >> 20) + " MiB, which leaves " + (heapLimit >> 20)
+                    + " MiB for entries and indexes on the heap. Delete data, add nodes, "
+                    + (processBytes == null && disk == null ? "use off-heap storage, " : "") + "or raise -Xmx.";
+        }
         if (disk != null) {
             return reaches(stored, limitBytes)
                     ? "The entries are stored on disk, but indexes, per-map counters, locks and transactions have"

@@ -2,11 +2,12 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.CallMetrics;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +34,13 @@ public final class Admission {
     private record Waiting(ShardOperation operation, int bytes, Runnable start) {}
 
     private final int maxOperations;
-    private final long maxBytes;
     private final AtomicInteger operations = new AtomicInteger();
-    private final AtomicLong bytes = new AtomicLong();
+    private final HeapAccount bytes;
     private final LongAdder firstAttempts = new LongAdder();
     private final LongAdder retries = new LongAdder();
     private final LongAdder leaseReads = new LongAdder();
     private final AtomicInteger patientOperations = new AtomicInteger();
-    private final ByteBound sending = new ByteBound(MemoryLimits.HERE.sendingBytes());
+    private final HeapAccount sending = HeapAccount.open(HeapUse.NETWORK, MemoryLimits.HERE.sendingBytes());
 
     private final AtomicInteger paced = new AtomicInteger();
 
@@ -56,7 +56,7 @@ public final class Admission {
 
     public Admission(int maxOperations, long maxBytes) {
         this.maxOperations = maxOperations;
-        this.maxBytes = maxBytes;
+        this.bytes = HeapAccount.open(HeapUse.REQUESTS, maxBytes);
     }
 
     /**
@@ -85,12 +85,13 @@ public final class Admission {
             return false;
         }
         int count = operations.incrementAndGet();
-        long total = bytes.addAndGet(operationBytes);
+        long total = bytes.add(operationBytes);
+        long maxBytes = bytes.limit();
         // An operation of any size is admitted if the other operations use at most half of the byte
         // limit.
         if (count > 1 && (count > limitFor(operation) || total > Math.max(maxBytes, operationBytes + maxBytes / 2))) {
             operations.decrementAndGet();
-            bytes.addAndGet(-operationBytes);
+            bytes.add(-operationBytes);
             if (operation.patient) {
                 patientOperations.decrementAndGet();
             }
@@ -108,8 +109,8 @@ public final class Admission {
     /** Returns the exception for an operation that is rejected because a limit has been reached. */
     public OverloadedException refusal() {
         return new OverloadedException(
-                "this node has " + operations + " operations (" + bytes + " bytes) in flight, and its limits are "
-                        + maxOperations + " operations and " + maxBytes
+                "this node has " + operations + " operations (" + bytes() + " bytes) in flight, and its limits are "
+                        + maxOperations + " operations and " + bytes.limit()
                         + " bytes; retry later, or start fewer operations at a time",
                 RETRY_AFTER);
     }
@@ -188,7 +189,7 @@ public final class Admission {
             long millis = (queued.operation.deadlineNanos - queued.operation.startNanos) / 1_000_000;
             queued.operation.fail(new OverloadedException(
                     "the operation was not started within " + millis + " ms because this node has " + operations
-                            + " operations (" + bytes
+                            + " operations (" + bytes()
                             + " bytes) in flight and other operations were queued ahead; retry later",
                     RETRY_AFTER));
         }
@@ -203,7 +204,7 @@ public final class Admission {
         }
         if (operation.admittedBytes >= 0) {
             operations.decrementAndGet();
-            bytes.addAndGet(-operation.admittedBytes);
+            bytes.add(-operation.admittedBytes);
             operation.admittedBytes = -1;
             if (operation.patient) {
                 patientOperations.decrementAndGet();
@@ -224,7 +225,7 @@ public final class Admission {
         if (size < LARGE_BYTES || write.sendingBytes > 0) {
             return true;
         }
-        if (!sending.take(size)) {
+        if (!sending.tryAdd(size)) {
             return false;
         }
         write.sendingBytes = size;
@@ -234,7 +235,7 @@ public final class Admission {
     /** Records that the write is no longer in transit. This method is idempotent. */
     public void sent(ShardOperation.Write write) {
         if (write.sendingBytes > 0) {
-            sending.giveBack(write.sendingBytes);
+            sending.add(-write.sendingBytes);
             write.sendingBytes = 0;
         }
     }
@@ -275,7 +276,7 @@ public final class Admission {
     }
 
     public long maxBytes() {
-        return maxBytes;
+        return bytes.maxBytes();
     }
 
     /** Returns the number of operations that are currently admitted. */
@@ -285,6 +286,6 @@ public final class Admission {
 
     /** Returns the total size in bytes of the operations that are currently admitted. */
     public long bytes() {
-        return bytes.get();
+        return bytes.bytes();
     }
 }

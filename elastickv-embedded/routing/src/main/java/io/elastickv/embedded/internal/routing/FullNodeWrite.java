@@ -71,13 +71,13 @@ final class FullNodeWrite {
         this.completion = new Completion<>() {
             @Override
             public void success(CommandResult result) {
-                router.fullNodes().held.giveBack(heldBytes);
+                router.fullNodes().held.add(-heldBytes);
                 completion.success(result);
             }
 
             @Override
             public void failure(ElastickvException failure) {
-                router.fullNodes().held.giveBack(heldBytes);
+                router.fullNodes().held.add(-heldBytes);
                 completion.failure(failure);
             }
         };
@@ -90,8 +90,8 @@ final class FullNodeWrite {
      */
     public boolean start(boolean patient) {
         if (patient) {
-            router.fullNodes().held.takeEvenIfOver(heldBytes);
-        } else if (!router.fullNodes().held.take(heldBytes)) {
+            router.fullNodes().held.add(heldBytes);
+        } else if (!router.fullNodes().held.tryAdd(heldBytes)) {
             return false;
         }
         Command.AtomicBatch batch = asBatch(command);

@@ -5,6 +5,8 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.files.FileErrors;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.shared.FullNode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -31,7 +33,7 @@ public final class FullNodes {
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
     /** Limits the commands that a {@link FullNodeWrite} holds back. */
-    final ByteBound held = new ByteBound(MemoryLimits.HERE.pendingBytes());
+    final HeapAccount held = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.pendingBytes());
 
     private final Map<String, MemoryReserve> full = new ConcurrentHashMap<>();
 

@@ -6,6 +6,8 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.raft.KeyGrants;
 import io.elastickv.embedded.internal.raft.LeaseKeeper;
 import io.elastickv.embedded.internal.routing.KeyLeaseProtocol.Fetch;
@@ -36,7 +38,7 @@ final class KeyLeaseServer {
     private final Router router;
     private final Rpc rpc;
     private final int maxValueBytes;
-    private final ByteBound bytes;
+    private final HeapAccount bytes;
     private final SlowHolders slowHolders;
     private volatile long shortUntilNanos;
 
@@ -46,11 +48,11 @@ final class KeyLeaseServer {
         this.slowHolders = new SlowHolders(router.scheduler()::nanoTime);
         this.shortUntilNanos = router.scheduler().nanoTime();
         this.maxValueBytes = KeyLeases.maxValueBytes(maxBytes);
-        this.bytes = new ByteBound(maxBytes);
+        this.bytes = HeapAccount.open(HeapUse.CACHES, maxBytes);
     }
 
     long bytes() {
-        return bytes.held();
+        return bytes.bytes();
     }
 
     void handle(String from, ByteBuffer payload, Responder responder) {
@@ -183,7 +185,7 @@ final class KeyLeaseServer {
 
         @Override
         public boolean reserve() {
-            boolean fits = bytes.take(PART_BYTES);
+            boolean fits = bytes.tryAdd(PART_BYTES);
             if (!fits) {
                 shortUntilNanos = router.scheduler().nanoTime() + SHORTAGE_NANOS;
             }
@@ -192,7 +194,7 @@ final class KeyLeaseServer {
 
         @Override
         public void release() {
-            bytes.giveBack(PART_BYTES);
+            bytes.add(-PART_BYTES);
         }
     }
 }

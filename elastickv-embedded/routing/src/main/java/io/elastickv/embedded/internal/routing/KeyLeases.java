@@ -6,6 +6,8 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
 import io.elastickv.embedded.internal.shard.ChangedParts;
 import io.elastickv.embedded.internal.transport.Responder;
@@ -25,7 +27,7 @@ final class KeyLeases {
     final KeyDemand demand;
     final int maxValueBytes;
 
-    private final ByteBound bytes;
+    private final HeapAccount bytes;
     private final AtomicLong shortages = new AtomicLong();
     private final Map<Integer, KeyLease> byShard = new ConcurrentHashMap<>();
 
@@ -38,7 +40,7 @@ final class KeyLeases {
         this.rpc = rpc;
         this.nodeLeases = nodeLeases;
         this.demand = new KeyDemand(scheduler::nanoTime);
-        this.bytes = new ByteBound(maxBytes);
+        this.bytes = HeapAccount.open(HeapUse.CACHES, maxBytes);
         this.maxValueBytes = maxValueBytes(maxBytes);
         this.firstNumber = scheduler.random().nextLong();
     }
@@ -149,7 +151,7 @@ final class KeyLeases {
     }
 
     boolean reserve(int size) {
-        boolean fits = bytes.take(size);
+        boolean fits = bytes.tryAdd(size);
         if (!fits) {
             countShortage();
         }
@@ -157,11 +159,11 @@ final class KeyLeases {
     }
 
     void release(int size) {
-        bytes.giveBack(size);
+        bytes.add(-size);
     }
 
     long bytes() {
-        return bytes.held();
+        return bytes.bytes();
     }
 
     /** Notes that this node or a leader had no room for a key, so that all leases evict their least used keys. */

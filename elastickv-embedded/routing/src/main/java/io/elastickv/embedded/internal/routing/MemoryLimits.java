@@ -1,11 +1,13 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The limits on the heap memory that a node uses for in-flight requests of its callers and of other nodes.
+ * The maximums for the heap that a node uses for in-flight requests of its callers and of other nodes. The
+ * {@link HeapBudget} lowers them when the heap is short.
  *
  * <p>The limits scale with the heap size, because the bytes of each write are copied to several places. There are
  * copies in the request, the log, the messages to the followers and the state machine. All copies must fit into the
@@ -36,17 +38,13 @@ public record MemoryLimits(
     private static final Logger LOG = LoggerFactory.getLogger(MemoryLimits.class);
 
     /** The limits for the maximum heap size of this JVM. */
-    public static final MemoryLimits HERE = of(Runtime.getRuntime().maxMemory());
+    public static final MemoryLimits HERE = of(HeapBudget.HEAP_BYTES);
 
     private static final long MIB = 1 << 20;
-    /** The heap that is set aside for the node's own needs and for a minimal application. */
-    private static final long RESERVED_BYTES = 64 * MIB;
-
-    private static final long MIN_FREE_BYTES = 16 * MIB;
 
     /** Returns the limits for a heap whose maximum size is {@code heapBytes}. */
     public static MemoryLimits of(long heapBytes) {
-        long free = Math.max(MIN_FREE_BYTES, heapBytes - RESERVED_BYTES);
+        long free = HeapBudget.usableBytes(heapBytes);
         return new MemoryLimits(
                 Math.min(256 * MIB, free / 8),
                 Math.min(256 * MIB, free / 16),
@@ -68,7 +66,7 @@ public record MemoryLimits(
         if (chosen == null) {
             return HERE.pendingBytes;
         }
-        long heap = Runtime.getRuntime().maxMemory();
+        long heap = HeapBudget.HEAP_BYTES;
         long max = mostPendingBytes(heap);
         if (chosen > max) {
             LOG.warn(
@@ -87,12 +85,7 @@ public record MemoryLimits(
         return pendingBytes / 4;
     }
 
-    /** Returns the number of bytes that stored entries may occupy in a heap of the given size. */
-    public static long heapDataBytes(long heapBytes) {
-        return Math.max(MIN_FREE_BYTES, heapBytes - RESERVED_BYTES) / 10 * 7;
-    }
-
     static long mostPendingBytes(long heapBytes) {
-        return Math.max(MIN_FREE_BYTES, heapBytes - RESERVED_BYTES) / 4;
+        return HeapBudget.usableBytes(heapBytes) / 4;
     }
 }

@@ -11,6 +11,8 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryCodec;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
@@ -43,19 +45,19 @@ final class RouterServer {
     private final Rpc rpc;
     private final AtomicBoolean registered = new AtomicBoolean();
     /** Bounds the memory of the commands that are being served. */
-    private final ByteBound servingBytes;
+    private final HeapAccount servingBytes;
     /**
      * Limits the memory of the commands that wait for locks. The limit is separate, so that waiting commands cannot
      * crowd out the commands that would release the locks.
      */
-    private final ByteBound waitingBytes;
+    private final HeapAccount waitingBytes;
 
     RouterServer(String self, Router router, Rpc rpc, long maxBytes) {
         this.self = self;
         this.router = router;
         this.rpc = rpc;
-        this.servingBytes = new ByteBound(maxBytes);
-        this.waitingBytes = new ByteBound(maxBytes);
+        this.servingBytes = HeapAccount.open(HeapUse.REQUESTS, maxBytes);
+        this.waitingBytes = HeapAccount.open(HeapUse.REQUESTS, maxBytes);
     }
 
     /** Starts serving requests. Idempotent. */
@@ -73,7 +75,7 @@ final class RouterServer {
 
     private void write(String from, ByteBuffer payload, Responder responder) {
         int bytes = payload.remaining();
-        if (!servingBytes.take(bytes)) {
+        if (!servingBytes.tryAdd(bytes)) {
             // Refuse the command before it is copied, because there may be no memory for a copy.
             ShardClient client = router.client(RouterProtocol.shardOf(payload));
             responder.reply(
@@ -97,7 +99,7 @@ final class RouterServer {
         private final Responder responder;
         private final int bytes;
         private final AtomicBoolean ended = new AtomicBoolean();
-        private ByteBound bound = servingBytes;
+        private HeapAccount bound = servingBytes;
 
         Served(Responder responder, int bytes) {
             this.responder = responder;
@@ -106,7 +108,7 @@ final class RouterServer {
 
         void ended() {
             if (ended.compareAndSet(false, true)) {
-                bound.giveBack(bytes);
+                bound.add(-bytes);
             }
         }
 
@@ -115,10 +117,10 @@ final class RouterServer {
          * fits. Must be called at most once.
          */
         boolean startWaiting() {
-            if (!waitingBytes.take(bytes)) {
+            if (!waitingBytes.tryAdd(bytes)) {
                 return false;
             }
-            servingBytes.giveBack(bytes);
+            servingBytes.add(-bytes);
             bound = waitingBytes;
             return true;
         }

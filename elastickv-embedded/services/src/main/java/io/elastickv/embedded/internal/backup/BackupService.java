@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -250,8 +251,7 @@ public final class BackupService implements Backups, AutoCloseable {
      */
     private boolean hasRoomForScan() {
         Path data = node.dataDirectory;
-        return data != null
-                && usableBytes(data) - RESERVE_BYTES >= Runtime.getRuntime().maxMemory();
+        return data != null && usableBytes(data) - RESERVE_BYTES >= HeapBudget.HEAP_BYTES;
     }
 
     private long deadline(Duration timeout) {

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyUses {
 
     private static final int VERSION = 1;
-    private static final int CELLS = RecentUses.cellsFor(Runtime.getRuntime().maxMemory());
+    private static final int CELLS = RecentUses.cellsFor(HeapBudget.HEAP_BYTES);
     private static final long MILLI_NANOS = 1_000_000L;
 
     /**

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.eviction.AgeSample.Age;
 import io.elastickv.embedded.internal.eviction.KeyUses.Reads;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.watch.EntryPage;
@@ -151,7 +152,7 @@ final class MapEviction {
 
         void add(List<RankedEntry> page) {
             page.forEach(entry -> bytes += ENTRY_BYTES + entry.key().length());
-            complete &= bytes <= Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / 128);
+            complete &= bytes <= Math.min(MAX_BYTES, HeapBudget.HEAP_BYTES / 128);
             if (complete) {
                 pages.add(page);
             } else {

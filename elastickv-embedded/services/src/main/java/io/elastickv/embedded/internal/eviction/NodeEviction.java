@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.eviction.PeerMessage.Setting;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.KeyEviction;
@@ -122,7 +123,7 @@ public final class NodeEviction implements KeyEviction {
             if (!latest.policy().isLru()) {
                 uses = null;
             } else if (uses == null) {
-                uses = new RecentUses(RecentUses.cellsFor(Runtime.getRuntime().maxMemory()), store::nanoTime);
+                uses = new RecentUses(RecentUses.cellsFor(HeapBudget.HEAP_BYTES), store::nanoTime);
             }
         }
         setting = latest;

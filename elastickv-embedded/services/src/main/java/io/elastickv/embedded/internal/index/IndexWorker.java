@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.index;
 
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.index.IndexProtocol.IndexId;
 import io.elastickv.embedded.internal.index.IndexProtocol.Sample;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
@@ -44,7 +45,7 @@ final class IndexWorker {
     /** An index that has filled the node together with the data must fit again after a restart. */
     private static final double MAX_HEAP_USE_OF_BUILD = 1.07;
 
-    private static final long MAX_OPTIONAL_BYTES = Runtime.getRuntime().maxMemory() / 10;
+    private static final long MAX_OPTIONAL_BYTES = HeapBudget.HEAP_BYTES / 10;
 
     /** A complete index survives on a full node, which refuses the writes that would enlarge the index. */
     private static final double MAX_HEAP_USE = 1.15;

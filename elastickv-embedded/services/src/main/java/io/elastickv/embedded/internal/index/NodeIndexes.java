@@ -6,11 +6,12 @@ import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.index.IndexProtocol.Answer;
 import io.elastickv.embedded.internal.index.IndexProtocol.IndexId;
 import io.elastickv.embedded.internal.index.IndexProtocol.Request;
 import io.elastickv.embedded.internal.index.IndexProtocol.Status;
-import io.elastickv.embedded.internal.routing.ByteBound;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
@@ -63,7 +64,7 @@ public final class NodeIndexes {
     private final List<Declared> all = new CopyOnWriteArrayList<>();
     private final AtomicLong freeBacklogBytes = new AtomicLong(IndexWorker.BACKLOG_BYTES);
     private final Semaphore asyncQueries = new Semaphore((int) (MemoryLimits.HERE.pendingBytes() >> 16));
-    private final ByteBound served = new ByteBound(MemoryLimits.HERE.forwardedBytes() / 4);
+    private final HeapAccount served = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.forwardedBytes() / 4);
 
     public NodeIndexes(Host host) {
         this.host = host;
@@ -131,13 +132,13 @@ public final class NodeIndexes {
         int bytes = REQUEST_BYTES + 4 * payload.remaining();
         Request request = Request.decode(payload);
         Answer refusal = Answer.of(request.shards().size(), Status.UNAVAILABLE);
-        if (!served.take(bytes)) {
+        if (!served.tryAdd(bytes)) {
             responder.reply(ByteWriter.encode(refusal));
             return;
         }
         Declared index = byId.get(request.index());
         Consumer<Answer> reply = answer -> {
-            served.giveBack(bytes);
+            served.add(-bytes);
             responder.reply(ByteWriter.encode(answer));
         };
         Futures.consume(

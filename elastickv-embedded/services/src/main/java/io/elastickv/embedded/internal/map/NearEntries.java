@@ -2,10 +2,13 @@ package io.elastickv.embedded.internal.map;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Policy;
 import com.github.benmanes.caffeine.cache.RemovalCause;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.NearCacheOptions;
 import io.elastickv.api.NearCacheStatistics;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -99,6 +102,9 @@ final class NearEntries<V> {
             long lifetimeNanos = elapsedNanos + Math.min(expiresInNanos, maxStalenessNanos - elapsedNanos);
             int size = OVERHEAD_BYTES + replaced.storeKey.length() + valueBytes;
             replaceWith(new Entry<>(replaced.storeKey, alias, value, size, startNanos, lifetimeNanos));
+            if (bytes.isExceeded()) {
+                shrink();
+            }
         }
 
         /** Ends the load without caching a value. */
@@ -129,7 +135,7 @@ final class NearEntries<V> {
     private final LongAdder evictions = new LongAdder();
     private final LongAdder invalidations = new LongAdder();
     private final LongAdder count = new LongAdder();
-    private final LongAdder bytes = new LongAdder();
+    private final HeapAccount bytes = HeapAccount.open(HeapUse.CACHES, Long.MAX_VALUE);
 
     NearEntries(NearCacheOptions options, LongSupplier clock) {
         this.clock = clock;
@@ -144,6 +150,20 @@ final class NearEntries<V> {
                 .evictionListener(this::evicted);
         options.expireAfterAccess().ifPresent(builder::expireAfterAccess);
         this.cache = bounded(builder, options.maxEntries(), options.maxBytes()).build();
+        bytes.whenExceeded(this::shrink);
+    }
+
+    /** Evicts the coldest entries until the cache uses nine tenths of what the heap allows. */
+    private synchronized void shrink() {
+        Policy.Eviction<Bytes, Entry<V>> eviction = cache.policy().eviction().orElseThrow();
+        double keptShare = 0.9 * (double) bytes.limit() / (double) bytes.bytes();
+        if (keptShare < 0.9) {
+            long maximum = eviction.getMaximum();
+            eviction.setMaximum(
+                    (long) (keptShare * (double) eviction.weightedSize().orElse(cache.estimatedSize())));
+            cache.cleanUp();
+            eviction.setMaximum(maximum);
+        }
     }
 
     /**
@@ -221,7 +241,7 @@ final class NearEntries<V> {
 
     NearCacheStatistics statistics(long hits, long misses) {
         cache.cleanUp();
-        return new NearCacheStatistics(hits, misses, evictions.sum(), invalidations.sum(), count.sum(), bytes.sum());
+        return new NearCacheStatistics(hits, misses, evictions.sum(), invalidations.sum(), count.sum(), bytes.bytes());
     }
 
     private void evicted(@Nullable Bytes storeKey, @Nullable Entry<V> entry, RemovalCause cause) {

@@ -9,6 +9,8 @@ import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.member.MemberReply.Status;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Scheduler;
@@ -36,7 +38,6 @@ final class CallHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(CallHandlers.class);
     private static final int MAX_RUNNING = 32;
     private static final int MAX_WAITING = 4_096;
-    private static final long MAX_WAITING_BYTES = MemoryLimits.HERE.forwardedBytes();
     private static final int MAX_DESCRIPTION_LENGTH = 1_000;
 
     private static final class Invocation {
@@ -73,8 +74,7 @@ final class CallHandlers {
     @GuardedBy("this")
     private final Map<Invocation, Handler> accepted = new LinkedHashMap<>();
 
-    @GuardedBy("this")
-    private long waitingBytes;
+    private final HeapAccount waitingBytes = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.forwardedBytes());
 
     @GuardedBy("this")
     private boolean closed;
@@ -132,9 +132,9 @@ final class CallHandlers {
                 refusal = Status.GONE;
             } else if (!waits) {
                 handler.running++;
-            } else if (handler.waiting.size() < MAX_WAITING && waitingBytes < MAX_WAITING_BYTES) {
+            } else if (handler.waiting.size() < MAX_WAITING && waitingBytes.bytes() < waitingBytes.limit()) {
                 handler.waiting.add(call);
-                waitingBytes += call.size;
+                waitingBytes.add(call.size);
             } else {
                 refusal = Status.BUSY;
             }
@@ -201,7 +201,7 @@ final class CallHandlers {
 
     private synchronized boolean dequeue(Handler handler, Invocation call) {
         boolean waited = handler.waiting.remove(call);
-        waitingBytes -= waited ? call.size : 0;
+        waitingBytes.add(waited ? -call.size : 0);
         return waited;
     }
 

@@ -2,10 +2,11 @@ package io.elastickv.embedded.internal.member;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.routing.Scheduler;
 import io.elastickv.embedded.internal.transport.Responder;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /** Holds replies back while the network is busy, because a caller cannot repeat a call. Thread-safe. */
@@ -14,13 +15,12 @@ final class Replies {
 
     private final Scheduler scheduler;
     private final BooleanSupplier nodeHasEnded;
-    private final long maxBytes;
-    private final AtomicLong heldBytes = new AtomicLong();
+    private final HeapAccount heldBytes;
 
     Replies(Scheduler scheduler, BooleanSupplier nodeHasEnded, long maxBytes) {
         this.scheduler = scheduler;
         this.nodeHasEnded = nodeHasEnded;
-        this.maxBytes = maxBytes;
+        this.heldBytes = HeapAccount.open(HeapUse.REPLIES, maxBytes);
     }
 
     /** Returns a future that completes when the reply has been sent or dropped, and that never fails. */
@@ -28,9 +28,9 @@ final class Replies {
         return Futures.guarded(() -> {
                     byte[] bytes = ByteWriter.encode(reply);
                     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-                    boolean mayWait = heldBytes.addAndGet(bytes.length) <= maxBytes;
+                    boolean mayWait = heldBytes.add(bytes.length) <= heldBytes.limit();
                     offer(responder, bytes, mayWait ? deadlineNanos : scheduler.nanoTime(), ended);
-                    return ended.whenComplete((done, failure) -> heldBytes.addAndGet(-bytes.length));
+                    return ended.whenComplete((done, failure) -> heldBytes.add(-bytes.length));
                 })
                 .exceptionally(failure -> false);
     }

@@ -12,6 +12,8 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.function.NodeFunctions;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.hidden.StoreInternals;
 import io.elastickv.embedded.internal.queue.state.QueueAnswer;
 import io.elastickv.embedded.internal.queue.state.QueueKeys;
@@ -33,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -74,7 +75,7 @@ public final class NodeQueues {
 
     private final NodeFunctions functions;
     private final Map<String, QueueCalls> callsByName = new ConcurrentHashMap<>();
-    private final AtomicLong pendingBytes = new AtomicLong();
+    private final HeapAccount pendingBytes = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.pendingBytes());
 
     @GuardedBy("this")
     private final Set<Receiver> receivers = new LinkedHashSet<>();
@@ -123,18 +124,17 @@ public final class NodeQueues {
 
     /** @param blocking whether a thread waits for the result, in which case a busy node does not refuse the message */
     CompletableFuture<Long> enqueue(QueueKeys keys, Enqueue enqueue, long deadlineNanos, boolean blocking) {
-        if (!blocking && pendingBytes.get() > MemoryLimits.HERE.pendingBytes()) {
+        if (!blocking && pendingBytes.isExceeded()) {
             return CompletableFuture.failedFuture(new OverloadedException(
                     "too many messages are waiting to be enqueued on this node; wait for earlier futures, then retry",
                     Duration.ofMillis(10)));
         }
         long bytes = (long) ENQUEUE_OVERHEAD_BYTES + enqueue.size();
-        pendingBytes.addAndGet(bytes);
+        pendingBytes.add(bytes);
         PendingOperation<Enqueue, Long> pending =
                 new PendingOperation<>(enqueue, deadlineNanos, blocking, new CompletableFuture<>());
         add(keys, calls -> calls.addEnqueue(pending));
-        CompletableFuture<Long> released =
-                pending.result().whenComplete((id, failure) -> pendingBytes.addAndGet(-bytes));
+        CompletableFuture<Long> released = pending.result().whenComplete((id, failure) -> pendingBytes.add(-bytes));
         // An interrupted caller cancels the returned future, which must not prevent the release of the bytes.
         return store.slowCalls().begin("an enqueue", SlowCalls.ANY_SLOT).endWith(released);
     }

@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.topic;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -56,7 +58,7 @@ final class PublishWindows {
     /** The windows, by the first slot of their shard. */
     private final Map<Integer, Window> windows = new HashMap<>();
 
-    private long waitingBytes;
+    private final HeapAccount waitingBytes = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.pendingBytes());
 
     /** @param confirmation returns a future that completes when the nodes have fetched a message, or soon afterwards */
     PublishWindows(Executor executor, Function<PeerRequest.Fetched, CompletableFuture<?>> confirmation) {
@@ -76,7 +78,7 @@ final class PublishWindows {
         Publication publication = new Publication(slot, bytes, commit, new CompletableFuture<>());
         Window window;
         synchronized (this) {
-            if (!blocking && waitingBytes > MemoryLimits.HERE.pendingBytes()) {
+            if (!blocking && waitingBytes.isExceeded()) {
                 return CompletableFuture.failedFuture(new OverloadedException(
                         "too many messages are waiting to be published on this node; wait for earlier messages, then"
                                 + " retry",
@@ -84,7 +86,7 @@ final class PublishWindows {
             }
             window = windows.computeIfAbsent(firstSlot, any -> new Window());
             window.waiting.add(publication);
-            waitingBytes += bytes;
+            waitingBytes.add(bytes);
         }
         advance(window);
         return publication.result;
@@ -98,7 +100,7 @@ final class PublishWindows {
         synchronized (this) {
             while (!window.waiting.isEmpty() && window.usedBytes < WINDOW_BYTES) {
                 Publication next = window.waiting.remove();
-                waitingBytes -= next.bytes;
+                waitingBytes.add(-next.bytes);
                 window.usedBytes += next.bytes;
                 admitted.add(next);
             }

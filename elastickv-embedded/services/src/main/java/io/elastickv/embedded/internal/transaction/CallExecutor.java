@@ -10,6 +10,8 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.BatchTrigger;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transaction.draft.ConflictHistory;
@@ -24,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -55,13 +56,13 @@ public final class CallExecutor {
     final ContendedKeys contended = new ContendedKeys();
     final PrefetchedValues prefetched = new PrefetchedValues();
 
-    private final AtomicLong pendingBytes = new AtomicLong();
+    private final HeapAccount pendingBytes = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.forwardedBytes());
 
     /**
      * The total size of the writes that are being committed. Includes the commits that wait because the node has too
      * many requests in flight.
      */
-    private final AtomicLong committingBytes = new AtomicLong();
+    private final HeapAccount committingBytes = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.pendingBytes());
 
     private final LongAdder completedCalls = new LongAdder();
     private final LongAdder conflictedCalls = new LongAdder();
@@ -172,17 +173,17 @@ public final class CallExecutor {
      * running.
      */
     <T extends @Nullable Object> CompletableFuture<T> submitWithTimer(QueuedCall<T> call, int argumentBytes) {
-        if (!call.blocking && pendingBytes.get() > MemoryLimits.HERE.forwardedBytes()) {
+        if (!call.blocking && pendingBytes.isExceeded()) {
             return CompletableFuture.failedFuture(tooManyCalls());
         }
         long bytes = (long) CALL_OVERHEAD_BYTES
                 + argumentBytes
                 + call.keys.stream().mapToLong(Bytes::length).sum();
-        pendingBytes.addAndGet(bytes);
+        pendingBytes.add(bytes);
         Runnable cancelTimer = expireAtDeadline(call);
         return submit(call, () -> {
             cancelTimer.run();
-            pendingBytes.addAndGet(-bytes);
+            pendingBytes.add(-bytes);
         });
     }
 
@@ -211,12 +212,11 @@ public final class CallExecutor {
      */
     CompletableFuture<Boolean> commit(TransactionAttempt attempt, List<QueuedCall<?>> calls) {
         long bytes = attempt.draft.committedBytes();
-        if (committingBytes.get() > MemoryLimits.HERE.pendingBytes()
-                && calls.stream().noneMatch(call -> call.blocking)) {
+        if (committingBytes.isExceeded() && calls.stream().noneMatch(call -> call.blocking)) {
             return CompletableFuture.failedFuture(tooManyCalls());
         }
-        committingBytes.addAndGet(bytes);
-        return attempt.commit().whenComplete((applied, failure) -> committingBytes.addAndGet(-bytes));
+        committingBytes.add(bytes);
+        return attempt.commit().whenComplete((applied, failure) -> committingBytes.add(-bytes));
     }
 
     /** @param onEnd runs when the call has been answered or cancelled */

@@ -1,13 +1,14 @@
 package io.elastickv.embedded.internal.collection;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
+
 /**
  * The limits on the heap memory that one call on collections may use. A collection can be far larger than the free part
  * of the heap, so a call that reads too much of a collection must fail before the heap is exhausted.
  */
 public final class HeapLimits {
     /** The heap that remains after 64 MiB have been set aside for the node and the application. */
-    public static final long FREE_BYTES =
-            Math.max(16L << 20, Runtime.getRuntime().maxMemory() - (64L << 20));
+    public static final long FREE_BYTES = HeapBudget.usableBytes(HeapBudget.HEAP_BYTES);
 
     /** The limit on the total size of the pages that one call reads. */
     public static final long PAGE_BYTES = FREE_BYTES / 2;

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.command.query.SlotQuery;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
@@ -76,9 +77,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             // entries, and fails if they exceed the limit. The limit starts small, because a backup opens a view of
             // every shard at once. After a view has exceeded the limit, the next view gets twice as much, up to a
             // quarter of the heap.
-            new CaptureBound(
-                    Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
-                    Runtime.getRuntime().maxMemory() / 4);
+            new CaptureBound(Math.min(CAPTURE_BYTES, HeapBudget.HEAP_BYTES / 16), HeapBudget.HEAP_BYTES / 4);
 
     private final AtomicLong appliedIndex = new AtomicLong();
     private final OwnershipExecutor ownership;

@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.channel.frame;
 
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -16,16 +18,19 @@ public final class ItemQueue {
 
     private static final int RESERVE_BYTES = 256 << 10;
 
-    private final long budgetBytes;
-    private final Lane raft = new Lane();
-    private final Lane rpc = new Lane();
+    private final Lane raft;
+    private final Lane rpc;
     private boolean raftsTurn;
     private boolean closed;
 
     private static final class Lane {
         final ArrayDeque<Entry> entries = new ArrayDeque<>();
-        long bytes;
+        final HeapAccount bytes;
         long reserveBytes;
+
+        Lane(long maxBytes) {
+            bytes = HeapAccount.open(HeapUse.NETWORK, maxBytes);
+        }
     }
 
     private record Entry(Item item, int weight, boolean inReserve) {}
@@ -35,7 +40,8 @@ public final class ItemQueue {
      * exceed this limit by one item, plus a small reserve for short items.
      */
     public ItemQueue(long budgetBytes) {
-        this.budgetBytes = budgetBytes;
+        this.raft = new Lane(budgetBytes);
+        this.rpc = new Lane(budgetBytes);
     }
 
     /** Adds an item, and returns false if the queue is full or closed. */
@@ -43,14 +49,14 @@ public final class ItemQueue {
         int weight = item.weight();
         Lane lane = item instanceof Item.Raft ? raft : rpc;
         synchronized (this) {
-            boolean full = lane.bytes >= budgetBytes;
+            boolean full = lane.bytes.bytes() >= lane.bytes.limit();
             if (closed || (full && (weight > SMALL_BYTES || lane.reserveBytes >= RESERVE_BYTES))) {
                 return false;
             }
             if (full) {
                 lane.reserveBytes += weight;
             } else {
-                lane.bytes += weight;
+                lane.bytes.add(weight);
             }
             return lane.entries.add(new Entry(item, weight, full));
         }
@@ -75,7 +81,7 @@ public final class ItemQueue {
         if (next.inReserve) {
             lane.reserveBytes -= next.weight;
         } else {
-            lane.bytes -= next.weight;
+            lane.bytes.add(-next.weight);
         }
         return next.item;
     }
@@ -89,5 +95,7 @@ public final class ItemQueue {
         closed = true;
         raft.entries.clear();
         rpc.entries.clear();
+        raft.bytes.set(0);
+        rpc.bytes.set(0);
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.lua.internal.redis;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.lua.internal.codec.JsonLibrary;
 import io.elastickv.lua.internal.codec.MessagePackLibrary;
 import io.elastickv.lua.internal.codec.StructLibrary;
@@ -30,7 +31,7 @@ import java.util.Objects;
 public final class LuaScript implements CompiledScript {
 
     /** The memory for all running scripts. The pool is static, because all nodes in a JVM share one heap. */
-    private static final MemoryPool POOL = new MemoryPool(Runtime.getRuntime().maxMemory() / 5);
+    private static final MemoryPool POOL = new MemoryPool(HeapBudget.HEAP_BYTES / 5);
 
     private static final Table STRING_METATABLE = Libraries.stringMetatable();
     private static final Table GLOBALS = sharedGlobals();

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.shipping;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.meeting.VerifiedUpload;
 import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotStream;
@@ -33,8 +34,7 @@ final class BaseUpload {
     private static final Logger LOG = LoggerFactory.getLogger(BaseUpload.class);
 
     /** The number of snapshots that are copied at once while nothing can be restored. An upload may buffer 5 MiB. */
-    private static final int URGENT_COPIES =
-            (int) Math.max(1, Math.min(4, Runtime.getRuntime().maxMemory() >> 27));
+    private static final int URGENT_COPIES = (int) Math.max(1, Math.min(4, HeapBudget.HEAP_BYTES >> 27));
 
     private static final int MAX_THREADS = 8;
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.shipping;
 
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Chunk;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Read;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.ReplicaReport;
@@ -21,8 +22,7 @@ import java.util.stream.Stream;
 /** Reads the entries between the log's positions and a cut, and appends them as one batch. Used once. */
 final class CutBatch {
     /** The number of groups that are read at once. A chunk can be as large as the largest command. */
-    private static final int READ_AHEAD =
-            (int) Math.max(1, Math.min(8, Runtime.getRuntime().maxMemory() >> 27));
+    private static final int READ_AHEAD = (int) Math.max(1, Math.min(8, HeapBudget.HEAP_BYTES >> 27));
 
     enum Outcome {
         SHIPPED,

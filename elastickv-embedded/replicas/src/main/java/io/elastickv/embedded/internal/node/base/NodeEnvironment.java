@@ -1,12 +1,14 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
@@ -61,6 +63,11 @@ public class NodeEnvironment extends Environment {
     /** Returns the fraction of the processors that is in use. */
     public double processorUse() {
         return Processors.inUse();
+    }
+
+    /** Adjusts the JVM's {@link HeapBudget} to the latest garbage collections. */
+    public void measureHeap() {
+        HeapBudget.JVM.update(StoredBytes.HEAP.total() + StoredBytes.INDEX_BUILDS.total());
     }
 
     /** See {@link MemoryGuard#of}. */

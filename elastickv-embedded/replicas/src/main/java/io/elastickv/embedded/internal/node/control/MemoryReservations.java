@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -19,8 +20,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -84,15 +87,23 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
      * Starts answering requests to reserve memory. The requests are handled on {@code executor}, because measuring the
      * memory use of the process reads a file.
      */
-    public void register(Rpc rpc, Executor executor) {
+    public void register(Rpc rpc, Executor executor, Function<DataSize, CompletableFuture<?>> whenRoomIsKnown) {
         rpc.register(RpcMethods.RESERVE_MEMORY, (from, payload, responder) -> {
             Request request = ByteReader.decodeNext(
                     "a request for memory",
                     payload,
                     in -> new Request(in.getInt(), in.getBoolean(), MemoryReport.readFootprint(in)));
-            executor.execute(() -> {
+            Runnable answer = () -> {
                 String refusal = reserve(request.shard, request.restores, request.footprint);
                 responder.reply(ByteWriter.encode(out -> out.putText(refusal == null ? "" : refusal)));
+            };
+            executor.execute(() -> {
+                CompletableFuture<?> known = whenRoomIsKnown.apply(request.footprint);
+                if (known.isDone()) {
+                    answer.run();
+                } else {
+                    Futures.ignore(known.thenRunAsync(answer, executor), "reserving memory");
+                }
             });
         });
     }

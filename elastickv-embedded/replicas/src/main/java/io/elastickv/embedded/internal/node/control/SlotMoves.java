@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.shard.ChunkCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -83,7 +84,7 @@ public final class SlotMoves {
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
                 4 << 20,
-                Math.max(16 << 20, Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 12)),
+                Math.max(16 << 20, Math.min(64 << 20, HeapBudget.HEAP_BYTES / 12)),
                 8 << 20,
                 CommandLimits.MAX_COMMAND_BYTES);
 

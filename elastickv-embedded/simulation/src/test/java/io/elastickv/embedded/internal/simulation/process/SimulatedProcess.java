@@ -417,6 +417,10 @@ public class SimulatedProcess extends NodeEnvironment {
         return throttledNanos > 0 ? 1 : 0;
     }
 
+    /** The real heap would make the simulation differ between runs. */
+    @Override
+    public void measureHeap() {}
+
     @Override
     public MemoryGuard newMemoryGuard(String node, StorageKind engine, @Nullable Long limitBytes) {
         return SimulatedMemory.ample(node);

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,6 +73,7 @@ final class HeapBucket implements Bucket {
 
     @Override
     public synchronized @Nullable EntryInfo put(byte[] key, byte[] value, long version, long expiresAtMillis) {
+        HeapBudget.JVM.expectValuesOf(value.length);
         StoredValue old = entries.put(HashedKey.of(key), new StoredValue(value, version, expiresAtMillis));
         if (old == null) {
             account.add(bytesOf(key, value));

@@ -2,13 +2,14 @@ package io.elastickv.embedded.internal.storage.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.StoreCapture;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import io.elastickv.embedded.internal.storage.engine.Bucket;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -24,8 +25,7 @@ final class MemoryCapture extends StoreCapture {
 
     private final StoreLayout layout;
     private final CaptureBound bound;
-    private final long maxHeldBytes;
-    private final AtomicLong heldBytes = new AtomicLong();
+    private final HeapAccount heldBytes;
     private final List<BucketCapture> parts = new ArrayList<>();
     private final int firstBucket;
 
@@ -49,7 +49,7 @@ final class MemoryCapture extends StoreCapture {
         super(table.keys.get(), table.logTimeMillis.get());
         this.layout = layout;
         this.bound = bound;
-        this.maxHeldBytes = bound.bytes();
+        this.heldBytes = HeapAccount.open(HeapUse.SNAPSHOTS, bound.bytes());
         this.firstBucket = layout.bucketOf(slots.first());
         this.partOfBucket = new BucketCapture[layout.bucketOf(slots.last()) - firstBucket + 1];
         for (int slot = slots.first(); slot <= slots.last(); ) {
@@ -75,9 +75,12 @@ final class MemoryCapture extends StoreCapture {
 
     /** Adds to the memory that this snapshot holds, and fails the snapshot if the total exceeds the limit. */
     void hold(long bytes) {
-        if (heldBytes.addAndGet(bytes) > maxHeldBytes && bytes > 0 && !isOver()) {
-            bound.exceeded(maxHeldBytes);
-            fail("more than " + maxHeldBytes + " bytes of entries were changed while the captured state was being"
+        long held = heldBytes.add(bytes);
+        // The log grows until a checkpoint succeeds, so a snapshot may take all heap that is free.
+        long limit = Math.min(heldBytes.maxBytes(), heldBytes.utmostBytes());
+        if (held > limit && bytes > 0 && !isOver()) {
+            bound.exceeded(limit);
+            fail("more than " + limit + " bytes of entries were changed while the captured state was being"
                     + " written");
         }
     }
@@ -114,7 +117,7 @@ final class MemoryCapture extends StoreCapture {
 
     @Override
     public long heldBytes() {
-        return isOver() ? 0 : heldBytes.get();
+        return isOver() ? 0 : heldBytes.bytes();
     }
 
     @Override

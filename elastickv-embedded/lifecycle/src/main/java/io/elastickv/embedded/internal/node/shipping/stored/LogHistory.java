@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.shipping.stored;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,8 +31,7 @@ final class LogHistory implements Writable {
     private static final int MAX_PERIODS = 64;
 
     /** A listing of the meeting place holds the names of all segments on the heap. */
-    private static final long MAX_SEGMENTS =
-            Math.max(20_000, Runtime.getRuntime().maxMemory() / 4_096);
+    private static final long MAX_SEGMENTS = Math.max(20_000, HeapBudget.HEAP_BYTES / 4_096);
 
     /** The periods before the present base, with the oldest first. */
     final List<LogPeriod> closed = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.shipping.stored;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -16,9 +17,8 @@ final class ReadAhead<T> {
         T of(String name) throws IOException;
     }
 
-    private static final int MAX_STREAMS =
-            (int) Math.max(1, Math.min(8, Runtime.getRuntime().maxMemory() >> 27));
-    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 32;
+    private static final int MAX_STREAMS = (int) Math.max(1, Math.min(8, HeapBudget.HEAP_BYTES >> 27));
+    private static final long MAX_BYTES = HeapBudget.HEAP_BYTES / 32;
 
     private final Environment environment;
     private final Executor readers;

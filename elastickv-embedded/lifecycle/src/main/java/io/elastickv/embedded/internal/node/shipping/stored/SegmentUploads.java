@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.shipping.stored;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -12,7 +13,7 @@ import java.util.concurrent.Executor;
 /** Writes the segments of a large batch concurrently, because one stream rarely fills a connection. Not thread-safe. */
 final class SegmentUploads {
     private static final int MAX_UPLOADS = 3;
-    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 64;
+    private static final long MAX_BYTES = HeapBudget.HEAP_BYTES / 64;
 
     /** The largest segment in a meeting place that bills requests. */
     private static final long LARGE_BYTES = Math.min(16 << 20, 2 * MAX_BYTES);

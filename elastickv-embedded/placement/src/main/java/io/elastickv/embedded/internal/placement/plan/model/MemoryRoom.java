@@ -139,7 +139,8 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
                 + " free";
     }
 
-    private long heapBytes(DataSize replica) {
+    /** Returns the heap that a replica needs on this node. */
+    public long heapBytes(DataSize replica) {
         return offHeap
                 ? HEAP_BYTES_PER_INDEXED_KEY * replica.entries()
                 : replica.indexBytes() + replica.dataBytes() + HEAP_ENTRY_BYTES * replica.entries();

@@ -1,0 +1,22 @@
+package io.elastickv.embedded.internal.heap;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The garbage collector, as the budget sees it. */
+interface Collector {
+    /**
+     * The state of the heap after a collection.
+     *
+     * @param complete whether the collection covered the whole heap. Otherwise, {@code usedBytes} includes an unknown
+     *     amount of garbage.
+     */
+    record Reading(long usedBytes, boolean complete) {}
+
+    /** Returns the state after the latest collection, or null if no collection has ended since the previous call. */
+    @Nullable
+    Reading read();
+
+    /** Asks for a complete collection, which the JVM may ignore. Does not block. The future never fails. */
+    CompletableFuture<?> collect();
+}

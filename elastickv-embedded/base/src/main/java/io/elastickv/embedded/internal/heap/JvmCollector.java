@@ -1,0 +1,132 @@
+package io.elastickv.embedded.internal.heap;
+
+import com.sun.management.ThreadMXBean;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the results of collections from the JVM's management beans. Only one thread at a time may read. */
+final class JvmCollector implements Collector {
+    /** The beans that count complete collections during which the application is paused. */
+    private static final Set<String> PAUSING =
+            Set.of("MarkSweepCompact", "PS MarkSweep", "G1 Old Generation", "global", "complete scavenger");
+
+    /** The beans that count complete collections during which the application runs. */
+    private static final Set<String> CONCURRENT = Set.of("ZGC Cycles", "ZGC Major Cycles", "Shenandoah Cycles");
+
+    private static final boolean COUNTS_ALLOCATIONS =
+            ModuleLayer.boot().findModule("jdk.management").isPresent();
+
+    /** The other beans count the pauses within a cycle, which free nothing. */
+    private final List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans().stream()
+            .filter(bean ->
+                    !bean.getName().endsWith("Pauses") && !bean.getName().equals("G1 Concurrent GC"))
+            .toList();
+
+    private final List<MemoryPoolMXBean> pools = ManagementFactory.getMemoryPoolMXBeans().stream()
+            .filter(pool -> pool.getType() == MemoryType.HEAP)
+            .toList();
+
+    private final boolean concurrent = collectors.stream().anyMatch(bean -> CONCURRENT.contains(bean.getName()));
+
+    private long collections;
+    private long completeCollections = sumOfComplete(GarbageCollectorMXBean::getCollectionCount);
+
+    // The figures at the previous reading, which only a concurrent collector needs.
+    private long readNanos = System.nanoTime();
+    private long collectingMillis = collectingMillis();
+    private long allocatedBytes = concurrent ? allocatedBytes() : 0;
+
+    @Override
+    public @Nullable Reading read() {
+        long count = count();
+        if (count == collections) {
+            return null;
+        }
+        long completeCount = sumOfComplete(GarbageCollectorMXBean::getCollectionCount);
+        boolean complete = completeCount != completeCollections;
+        long used = 0;
+        for (MemoryPoolMXBean pool : pools) {
+            // A young collection does not record the size of the old generation, the only pool with a threshold.
+            boolean unrecorded = !complete && !concurrent && pool.isUsageThresholdSupported();
+            MemoryUsage usage = unrecorded ? pool.getUsage() : pool.getCollectionUsage();
+            used += usage == null ? 0 : usage.getUsed();
+        }
+        if (count() != count) {
+            return null; // The pools were read before and after another collection.
+        }
+        long unexamined = concurrent ? allocatedPerCycle(count - collections) : 0;
+        collections = count;
+        completeCollections = completeCount;
+        return new Reading(Math.max(0, used - unexamined), complete);
+    }
+
+    /** Estimates the bytes that were allocated during a cycle. The cycle leaves them, although most are garbage. */
+    private long allocatedPerCycle(long cycles) {
+        long nowNanos = System.nanoTime();
+        long millis = collectingMillis();
+        long allocated = allocatedBytes();
+        double collectingShare = Math.min(1, 1e6 * (double) (millis - collectingMillis) / (nowNanos - readNanos + 1));
+        // The sum falls when a thread ends.
+        long perCycle = (long) (collectingShare * (double) Math.max(0, allocated - allocatedBytes)) / cycles;
+        readNanos = nowNanos;
+        collectingMillis = millis;
+        allocatedBytes = allocated;
+        return perCycle;
+    }
+
+    private static long allocatedBytes() {
+        return COUNTS_ALLOCATIONS
+                        && ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads
+                        && threads.isThreadAllocatedMemorySupported()
+                ? Arrays.stream(threads.getThreadAllocatedBytes(threads.getAllThreadIds()))
+                        .sum()
+                : 0;
+    }
+
+    private long count() {
+        return collectors.stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                .sum();
+    }
+
+    private long collectingMillis() {
+        return collectors.stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionTime)
+                .sum();
+    }
+
+    private long sumOfComplete(ToLongFunction<GarbageCollectorMXBean> figure) {
+        return collectors.stream()
+                .filter(bean -> PAUSING.contains(bean.getName()) || CONCURRENT.contains(bean.getName()))
+                .mapToLong(figure)
+                .sum();
+    }
+
+    @Override
+    public CompletableFuture<?> collect() {
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        // A concurrent collector blocks the calling thread for a whole cycle.
+        Thread thread = new Thread(
+                () -> {
+                    System.gc();
+                    ended.complete(true);
+                },
+                "elastickv-heap");
+        thread.setDaemon(true);
+        try {
+            thread.start();
+        } catch (OutOfMemoryError noThread) {
+            ended.complete(false);
+        }
+        return ended;
+    }
+}
