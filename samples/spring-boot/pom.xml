@@ -116,6 +116,16 @@
             <artifactId>elastickv-jgroups-raft</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-redis-adapter</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-rocksdb</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
     <dependencyManagement>
         <dependencies>

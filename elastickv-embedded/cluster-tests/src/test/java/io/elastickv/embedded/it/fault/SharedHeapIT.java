@@ -1,0 +1,113 @@
+package io.elastickv.embedded.it.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCache;
+import io.elastickv.api.NearCacheOptions;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.FreePorts;
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.meeting.ChildJvm;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs a node in a JVM whose application first keeps 45 % of the heap, and then releases that memory. */
+@Tag("ci")
+class SharedHeapIT {
+    private static final Bytes VALUE = Bytes.copyOf(new byte[50_000]);
+    private static final int VALUES_PER_MIB = 21;
+    private static final List<byte[]> KEPT = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void theNodeTakesOnlyTheHeapThatTheApplicationLeaves() throws Exception {
+        run("G1");
+    }
+
+    @Tag("extended")
+    @ParameterizedTest
+    @ValueSource(strings = {"Serial", "Parallel", "Z"})
+    void everyCollectorShowsTheHeapThatTheApplicationLeaves(String collector) throws Exception {
+        run(collector);
+    }
+
+    private void run(String collector) throws Exception {
+        Path output = directory.resolve("output");
+        Process process = new ProcessBuilder(ChildJvm.command(
+                        "-Xmx256m",
+                        "-XX:-UseSerialGC",
+                        "-XX:+Use" + collector + "GC",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        getClass().getName(),
+                        directory.resolve("data").toString(),
+                        FreePorts.choose(1).get(0).toString()))
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(5, TimeUnit.MINUTES))
+                    .as(Files.readString(output))
+                    .isTrue();
+            assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    public static void main(String[] arguments) {
+        try (ElastickvNode node = Elastickv.builder()
+                .name("n1")
+                .address("127.0.0.1", Integer.parseInt(arguments[1]))
+                .dataDirectory(Path.of(arguments[0]))
+                .storage(StorageEngine.HEAP)
+                .requestTimeout(Duration.ofMinutes(1))
+                .start()) {
+            while (KEPT.size() * 10_000L < 0.45 * (double) Runtime.getRuntime().maxMemory()) {
+                KEPT.add(new byte[10_000]);
+            }
+            DistributedMap<Long, Bytes> pages = node.map("pages", Codecs.int64(), Codecs.bytes());
+            write(pages, 0, 25);
+            NearCache<Long, Bytes> near =
+                    pages.nearCache(NearCacheOptions.defaults().withMaxBytes(64 << 20));
+            for (long key = 0; key < 25 * VALUES_PER_MIB; key++) {
+                near.get(key);
+            }
+            long cached = near.statistics().bytes();
+
+            assertThatThrownBy(() -> write(pages, 25, 130)).isInstanceOf(OverloadedException.class);
+            assertThat(node.statistics().heapAccounts().get("application")).isBetween(100L << 20, 190L << 20);
+            assertThat(near.statistics().bytes()).isLessThan(cached);
+
+            KEPT.clear();
+            await().atMost(Duration.ofMinutes(3))
+                    .until(() -> !node.statistics().memory().orElseThrow().full());
+            await().ignoreException(OverloadedException.class).untilAsserted(() -> pages.put(-1L, VALUE));
+            write(pages, 25, 100);
+        }
+        System.exit(0);
+    }
+
+    private static void write(DistributedMap<Long, Bytes> pages, int fromMib, int toMib) {
+        for (long key = (long) fromMib * VALUES_PER_MIB; key < (long) toMib * VALUES_PER_MIB; key++) {
+            pages.put(key, VALUE);
+        }
+    }
+}
