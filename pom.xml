@@ -51,7 +51,7 @@
     </modules>
 
     <properties>
-        <revision>0.1.0-SNAPSHOT</revision>
+        <revision>0.6.0-SNAPSHOT</revision>
         <!-- This URL is a placeholder until the project has a public repository. No artifact is signed with this
              URL. -->
         <repository.url>https://elastickv.example/elastickv</repository.url>
@@ -996,7 +996,7 @@
         <profile>
             <id>release</id>
             <properties>
-                <revision>0.5.0</revision>
+                <revision>0.6.0</revision>
                 <!-- Deploys to a local folder with the layout and checksums of a Maven repository. Nothing is
                      uploaded. -->
                 <altDeploymentRepository>release::file:${maven.multiModuleProjectDirectory}/target/release</altDeploymentRepository>

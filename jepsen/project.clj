@@ -1,4 +1,4 @@
-(defproject jepsen.elastickv "0.1.0-SNAPSHOT"
+(defproject jepsen.elastickv "0.6.0-SNAPSHOT"
   :description "Jepsen tests of Elastickv for the JVM"
   :license {:name "Apache-2.0"
             :url  "https://www.apache.org/licenses/LICENSE-2.0"}
