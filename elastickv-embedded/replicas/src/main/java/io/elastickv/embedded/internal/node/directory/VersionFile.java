@@ -42,8 +42,8 @@ final class VersionFile {
         int version = Integer.parseInt(fields.group(1));
         if (version > ClusterVersion.CURRENT) {
             throw new IllegalStateException("dataDirectory = " + directory + ": its cluster has activated "
-                    + fields.group(2) + ", which cannot be undone, and this library is "
-                    + ClusterVersion.describe(ClusterVersion.CURRENT)
+                    + fields.group(2) + ", which cannot be undone, and this library supports only up to"
+                    + " cluster version " + ClusterVersion.CURRENT
                     + "; start the node with the newer version of the library");
         }
         return version;
