@@ -358,14 +358,14 @@ public final class ProcessNode {
     }
 
     /**
-     * Controls a {@link ServicesLoad}. The answer to {@code start} is the library's version, and the answer to
+     * Controls a {@link ServicesLoad}. The answer to {@code start} is the loaded library, and the answer to
      * {@code stop} is the number of iterations.
      */
     private String services(String command) {
         try {
             if (command.equals("start")) {
                 services = ServicesLoad.start(node, settings);
-                return Integer.toString(ServicesLoad.libraryVersion());
+                return ServicesLoad.Library.loaded(settings).name();
             }
             if (command.equals("progress")) {
                 Objects.requireNonNull(services).awaitProgress();

@@ -10,6 +10,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.UpgradeStatus;
+import io.elastickv.embedded.ServicesLoad.Library;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
     /**
      * Upgrades the members one at a time under load. The load runs on the client the whole time. The load also runs on
      * each member, except while that member is being replaced. The client holds one lock from before the first restart
-     * until the new cluster version is active.
+     * until the upgrade is complete.
      *
      * @param beforeEachRestart runs while at least one member still runs the release
      * @return the number of iterations that the loads have completed
@@ -76,7 +77,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
         try (SteadyLoad registers = SteadyLoad.paced(client);
                 ServicesLoad services = ServicesLoad.start(client, settings)) {
             for (int i = 0; i < cluster.size(); i++) {
-                startServices(cluster.member(i), from);
+                startServices(cluster.member(i), Library.RELEASE);
             }
             for (int i = 0; i < cluster.size(); i++) {
                 String name = ProcessCluster.nameOf(i);
@@ -88,7 +89,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
                 assertBothVersionsTakeTurns(services, beforeEachRestart);
                 iterations += stopServices(cluster.member(i)).join();
                 restart(i, Map.of());
-                startServices(cluster.member(i), ClusterVersion.CURRENT);
+                startServices(cluster.member(i), Library.THIS_VERSION);
                 registers.awaitProgress();
             }
             awaitProgressEverywhere(services);
@@ -139,6 +140,20 @@ public final class ReleaseUpgrade implements AutoCloseable {
         cluster.member(0).awaitServing();
     }
 
+    /**
+     * Returns a killed member to the release, which must have the active cluster version. Then kills another member, so
+     * that the cluster needs the replicas that the release has opened.
+     */
+    void returnOneMemberToTheRelease() {
+        cluster.kill(0);
+        settings.put("patch", release);
+        cluster.start(0);
+        settings.remove("patch");
+        cluster.member(0).awaitServing();
+        cluster.kill(1);
+        cluster.awaitServingAgain();
+    }
+
     /** Checks that the upgraded cluster refuses a node of the release that starts with an empty directory. */
     void assertClusterRefusesTheRelease() {
         // From 0.4.0 on, a node learns the name of the newer release in the handshake.
@@ -165,8 +180,8 @@ public final class ReleaseUpgrade implements AutoCloseable {
 
     /** Checks that every load advances, and that the contended lock passes between the versions in both directions. */
     private void assertBothVersionsTakeTurns(ServicesLoad services, Runnable meanwhile) {
-        LongSupplier toNew = () -> ServicesLoad.handovers(cluster.client(), from, ClusterVersion.CURRENT);
-        LongSupplier toOld = () -> ServicesLoad.handovers(cluster.client(), ClusterVersion.CURRENT, from);
+        LongSupplier toNew = () -> ServicesLoad.handoversTo(cluster.client(), Library.THIS_VERSION);
+        LongSupplier toOld = () -> ServicesLoad.handoversTo(cluster.client(), Library.RELEASE);
         long toNewBefore = toNew.getAsLong();
         long toOldBefore = toOld.getAsLong();
         meanwhile.run();
@@ -200,8 +215,8 @@ public final class ReleaseUpgrade implements AutoCloseable {
         }
     }
 
-    private static void startServices(ProcessMember member, int libraryVersion) {
-        assertThat(member.ask("services start").join()).isEqualTo(Integer.toString(libraryVersion));
+    private static void startServices(ProcessMember member, Library library) {
+        assertThat(member.ask("services start").join()).isEqualTo(library.name());
     }
 
     /** Stops the load of a member. The result is the number of iterations that the load has completed. */

@@ -18,6 +18,10 @@ import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import java.io.File;
+import java.net.URI;
+import java.net.URL;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -64,6 +68,20 @@ final class ServicesLoad implements AutoCloseable {
 
     private static final int READS_PER_WRITE = 25;
 
+    /** The two libraries of an upgrade, which may have the same cluster version. */
+    enum Library {
+        RELEASE,
+        THIS_VERSION;
+
+        /** Returns the library that this process has loaded. The setting {@code patch} lists a release's jars. */
+        static Library loaded(Map<String, String> settings) {
+            URL source =
+                    ClusterVersion.class.getProtectionDomain().getCodeSource().getLocation();
+            String jar = Path.of(URI.create(source.toString())).getFileName().toString();
+            return settings.getOrDefault("patch", "").contains(File.separator + jar) ? RELEASE : THIS_VERSION;
+        }
+    }
+
     /** Further calls for each iteration, which another module provides. */
     interface Work {
         void start(ElastickvNode node, Consumer<String> failures);
@@ -78,6 +96,7 @@ final class ServicesLoad implements AutoCloseable {
     private final ElastickvNode node;
     private final @Nullable Work work;
     private final boolean usesLeases;
+    private final Library library;
     private final KeyValueStore store;
     private final DistributedMap<String, Long> counters;
     private final DistributedMap<String, Long> progress;
@@ -90,10 +109,11 @@ final class ServicesLoad implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "services-load");
     private volatile boolean stopping;
 
-    private ServicesLoad(ElastickvNode node, @Nullable Work work, boolean usesLeases) {
+    private ServicesLoad(ElastickvNode node, @Nullable Work work, Map<String, String> settings) {
         this.node = node;
         this.work = work;
-        this.usesLeases = usesLeases;
+        this.usesLeases = ProcessNode.usesLeases(settings);
+        this.library = Library.loaded(settings);
         this.store = node.store().withTimeout(TIMEOUT);
         this.counters = counters(node);
         this.progress = node.map("progress", Codecs.utf8(), NUMBERS).withTimeout(TIMEOUT);
@@ -111,7 +131,7 @@ final class ServicesLoad implements AutoCloseable {
     /** Starts a load. Until the load is stopped, the caller must hold the {@link #heldLock}. */
     static ServicesLoad start(ElastickvNode node, Map<String, String> settings) {
         Work work = settings.containsKey("work") ? ProcessNode.create(Work.class, settings.get("work")) : null;
-        ServicesLoad load = new ServicesLoad(node, work, ProcessNode.usesLeases(settings));
+        ServicesLoad load = new ServicesLoad(node, work, settings);
         if (work != null) {
             work.start(node, load.failures::add);
         }
@@ -121,7 +141,7 @@ final class ServicesLoad implements AutoCloseable {
     }
 
     /** Returns the highest cluster version of the library in this process. */
-    static int libraryVersion() {
+    private static int libraryVersion() {
         // The compiler does not inline CURRENT, so a process that runs an older library gets that library's value.
         return ClusterVersion.CURRENT;
     }
@@ -131,16 +151,9 @@ final class ServicesLoad implements AutoCloseable {
         return node.coordination().withLease(TIMEOUT).mutex("services-held");
     }
 
-    /**
-     * Returns how often the contended lock has passed from a node that runs {@code fromVersion} to a node that runs
-     * {@code toVersion}.
-     */
-    static long handovers(ElastickvNode node, int fromVersion, int toVersion) {
-        return counters(node).get(handover(fromVersion, toVersion)).orElse(0L);
-    }
-
-    private static String handover(long fromVersion, long toVersion) {
-        return fromVersion + " to " + toVersion;
+    /** Returns how often the contended lock has passed from a node with the other library to a node with this one. */
+    static long handoversTo(ElastickvNode node, Library library) {
+        return counters(node).get("to " + library).orElse(0L);
     }
 
     /** Checks that each of the given number of iterations has taken effect exactly once. All loads must be stopped. */
@@ -227,9 +240,11 @@ final class ServicesLoad implements AutoCloseable {
                         .as("a write by the holder")
                         .isTrue();
             }
-            String handover = handover(counters.get("version").orElse(0L), libraryVersion());
-            counters.put(handover, counters.get(handover).orElse(0L) + 1);
-            counters.put("version", (long) libraryVersion());
+            long own = library.ordinal();
+            if (counters.get("library").orElse(own) != own) {
+                counters.put("to " + library, handoversTo(node, library) + 1);
+            }
+            counters.put("library", own);
         }
         assertThat(writeFenced(fence, FENCED.get((int) (completed.get() % FENCED.size())), -1))
                 .as("a write after the release")

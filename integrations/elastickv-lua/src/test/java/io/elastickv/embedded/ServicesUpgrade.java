@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,7 +14,8 @@ import java.util.Map;
 
 /**
  * Upgrades processes from a release to this version, under a load that uses every service. The class is in this module
- * because the load includes Redis commands and Lua scripts.
+ * because the load includes Redis commands and Lua scripts. Afterwards, the release must be refused if its cluster
+ * version is older, and must otherwise continue with the data of this version.
  *
  * @param commit the commit of the release
  * @param version the cluster version of the release
@@ -42,20 +44,38 @@ record ServicesUpgrade(String commit, int version) {
         modules.addAll(List.of(moreModules));
         String release = ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new));
         Map<String, String> settings = new HashMap<>(moreSettings);
-        settings.put("work", ThirdVersionWork.class.getName());
+        boolean hasSixthVersion = version >= ClusterVersion.SIXTH;
+        settings.put("work", (hasSixthVersion ? SixthVersionWork.class : ThirdVersionWork.class).getName());
         try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, version, settings, members)) {
             ElastickvNode client = upgrade.cluster.client();
-            long iterations = upgrade.run(() -> assertThat(client.statistics().leaseReads())
-                    .as("reads under a key lease in a mixed cluster")
-                    .isZero());
+            long iterations = upgrade.run(() -> {
+                if (hasSixthVersion) {
+                    SixthVersionWork.assertAllMembersAnswer(client, members + 1);
+                }
+                if (hasSixthVersion && ProcessNode.usesLeases(settings)) {
+                    long before = client.statistics().leaseReads();
+                    await().atMost(ReleaseUpgrade.PATIENCE)
+                            .until(() -> client.statistics().leaseReads() > before);
+                } else {
+                    assertThat(client.statistics().leaseReads())
+                            .as("reads under a key lease in a mixed cluster")
+                            .isZero();
+                }
+            });
             if (ProcessNode.usesLeases(settings)) {
                 assertKeyLeasesAreInUse(client);
             }
             assertThat(ServicesLoad.unknownCalls(client)).isZero();
             ThirdVersionWork.checkTotals(client, iterations);
-            upgrade.assertClusterRefusesTheRelease();
-            upgrade.assertReleaseRefusesTheDirectory(
-                    "(cluster version " + version + ")", "start the node with the newer version of the library");
+            if (version == ClusterVersion.CURRENT) {
+                upgrade.returnOneMemberToTheRelease();
+                ServicesLoad.checkTotals(client, iterations);
+                ThirdVersionWork.checkTotals(client, iterations);
+            } else {
+                upgrade.assertClusterRefusesTheRelease();
+                upgrade.assertReleaseRefusesTheDirectory(
+                        "(cluster version " + version + ")", "start the node with the newer version of the library");
+            }
         }
     }
 

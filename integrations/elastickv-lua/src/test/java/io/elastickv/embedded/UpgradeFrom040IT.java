@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests rolling upgrades from release 0.4.0 to this version. */
+@Tag("extended")
 @Timeout(480)
 final class UpgradeFrom040IT {
     private static final ServicesUpgrade UPGRADE = new ServicesUpgrade("2607cb1f", ClusterVersion.FIFTH);
@@ -16,26 +17,22 @@ final class UpgradeFrom040IT {
     Path directory;
 
     @Test
-    @Tag("ci")
     void noCallFailsOnTheDefaultEngine() throws Exception {
         UPGRADE.onTheDefaultEngine(directory);
     }
 
     @Test
-    @Tag("ci")
     void noCallFailsOnJGroupsRaft() throws Exception {
         UPGRADE.onJGroupsRaft(directory);
     }
 
     @Test
-    @Tag("extended")
     void noCallFailsOnTheDiskStorage() throws Exception {
         UPGRADE.onTheDiskStorage(directory);
     }
 
     /** Old and new nodes grant each other read leases. Key leases begin only after the upgrade. */
     @Test
-    @Tag("extended")
     void noCallFailsWithLeaseReads() throws Exception {
         UPGRADE.withLeaseReads(directory, 4); // Each shard then has no replica on one member.
     }

@@ -39,11 +39,19 @@ import org.junit.jupiter.params.provider.CsvSource;
     "79717b2a, 4, false, false",
     "2607cb1f, 5, false, false",
     "2607cb1f, 5, true, false",
-    "2607cb1f, 5, true, true"
+    "2607cb1f, 5, true, true",
+    "1845d72a, 6, false, false",
+    "1845d72a, 6, true, false",
+    "1845d72a, 6, true, true"
 })
 final class RolloutUndoIT {
     private static final Duration PATIENCE = ReleaseUpgrade.PATIENCE;
     private static final int ENTRIES = 2_000;
+
+    private enum Library {
+        RELEASE,
+        THIS_VERSION
+    }
 
     @Parameter(0)
     String commit;
@@ -85,21 +93,21 @@ final class RolloutUndoIT {
     @Test
     void aRolloutIsUndoneAndRepeatedWithoutAFailedCall() {
         for (int i = 0; i < 3; i++) {
-            start(releasedVersion);
+            start(Library.RELEASE);
         }
         instances.awaitSettled();
         try (ElastickvNode client = client()) {
             PutLoad.fill(client.store(), ENTRIES);
             try (SteadyLoad load = SteadyLoad.paced(client)) {
-                for (int version : List.of(ClusterVersion.CURRENT, releasedVersion, ClusterVersion.CURRENT)) {
+                for (Library library : List.of(Library.THIS_VERSION, Library.RELEASE, Library.THIS_VERSION)) {
                     for (ProcessMember replaced : instances.running()) {
-                        start(version);
+                        start(library);
                         instances.terminate(replaced);
                         instances.awaitHandOvers();
                         load.awaitProgress();
                     }
                     instances.awaitSettled();
-                    assertUndoIsPossible(client, version);
+                    assertUndoIsPossible(client, library);
                 }
                 client.admin().resumeUpgrade(PATIENCE);
                 await().atMost(PATIENCE)
@@ -124,11 +132,11 @@ final class RolloutUndoIT {
     @Test
     void aStoppedClusterContinuesWithThisVersionAndThenWithTheReleaseAgain() {
         long starts = 0;
-        for (int version : List.of(releasedVersion, ClusterVersion.CURRENT, releasedVersion)) {
-            ProcessMember only = start(version);
+        for (Library library : List.of(Library.RELEASE, Library.THIS_VERSION, Library.RELEASE)) {
+            ProcessMember only = start(library);
             try (ElastickvNode client = client()) {
                 assertThat(client.store().increment(Bytes.utf8("starts"), 1)).isEqualTo(++starts);
-                assertUndoIsPossible(client, version);
+                assertUndoIsPossible(client, library);
             }
             instances.assertNoLoss();
             instances.terminate(only);
@@ -136,11 +144,18 @@ final class RolloutUndoIT {
         }
     }
 
-    /** Starts an instance whose library has the given cluster version. */
-    private ProcessMember start(int version) {
-        settings.compute("patch", (key, before) -> version == releasedVersion ? release : null);
+    private int versionOf(Library library) {
+        return library == Library.RELEASE ? releasedVersion : ClusterVersion.CURRENT;
+    }
+
+    private boolean knowsMachines(Library library) {
+        return versionOf(library) >= ClusterVersion.SIXTH;
+    }
+
+    private ProcessMember start(Library library) {
+        settings.compute("patch", (key, before) -> library == Library.RELEASE ? release : null);
         settings.compute(
-                "machine", (key, before) -> separateMachines && version != releasedVersion ? "m" + machines++ : null);
+                "machine", (key, before) -> separateMachines && knowsMachines(library) ? "m" + machines++ : null);
         ProcessMember instance = instances.start();
         instance.awaitServing();
         return instance;
@@ -158,13 +173,13 @@ final class RolloutUndoIT {
         return client;
     }
 
-    private void assertUndoIsPossible(ElastickvNode client, int libraryVersion) {
+    private void assertUndoIsPossible(ElastickvNode client, Library library) {
         UpgradeStatus status = client.admin().upgradeStatus(PATIENCE);
         assertThat(instances.running())
                 .map(instance -> status.nodeVersions().get(instance.name()))
-                .containsOnly(libraryVersion);
+                .containsOnly(versionOf(library));
         assertThat(status.activeVersion()).isEqualTo(releasedVersion);
-        if (instances.running().size() > 1 && libraryVersion == releasedVersion) {
+        if (instances.running().size() > 1 && !knowsMachines(library)) {
             assertThat(client.cluster().status().machineLossRisk()).isPresent();
         }
     }
