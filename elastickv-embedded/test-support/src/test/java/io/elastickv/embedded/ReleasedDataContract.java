@@ -246,29 +246,43 @@ public abstract class ReleasedDataContract {
         return nodes.get(0);
     }
 
+    /** Starts a node without storage, which the caller must close. */
+    protected final ElastickvNode startClient(String name) {
+        ElastickvNode client =
+                builder(name).address(host(size + 1), 0).storageless().start();
+        client.awaitReady(PATIENCE);
+        return client;
+    }
+
     private void start(Path cluster) {
-        List<String> hosts = IntStream.rangeClosed(1, size)
-                .mapToObj(i -> "127.42." + subnet + "." + i)
-                .toList();
-        long offsetMillis = clockOffsetMillis;
         for (int i = 1; i <= size; i++) {
-            Elastickv builder = Elastickv.builder();
-            engine.select(
-                    builder,
-                    IntStream.rangeClosed(1, size).mapToObj(n -> "n" + n).toList());
-            nodes.add(builder.name("n" + i)
-                    .address(hosts.get(i - 1), 7801)
-                    .seeds(hosts.stream().map(host -> host + ":7801").toList())
+            nodes.add(builder("n" + i)
+                    .address(host(i), 7801)
                     .shards(2)
                     .storage(storage())
                     .checkpoints(16 << 10, 1 << 20)
                     .segmentBytes(1 << 20)
-                    .requestTimeout(PATIENCE)
-                    .faults(LinkFilter.OPEN, () -> System.currentTimeMillis() + offsetMillis)
                     .dataDirectory(cluster.resolve("n" + i))
                     .start());
         }
         nodes.forEach(node -> node.awaitReady(PATIENCE));
+    }
+
+    private Elastickv builder(String name) {
+        long offsetMillis = clockOffsetMillis;
+        Elastickv builder = Elastickv.builder();
+        engine.select(
+                builder, IntStream.rangeClosed(1, size).mapToObj(i -> "n" + i).toList());
+        return builder.name(name)
+                .seeds(IntStream.rangeClosed(1, size)
+                        .mapToObj(i -> host(i) + ":7801")
+                        .toList())
+                .requestTimeout(PATIENCE)
+                .faults(LinkFilter.OPEN, () -> System.currentTimeMillis() + offsetMillis);
+    }
+
+    private String host(int number) {
+        return "127.42." + subnet + "." + number;
     }
 
     /**

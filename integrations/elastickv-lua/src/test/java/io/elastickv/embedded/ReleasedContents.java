@@ -11,10 +11,16 @@ import java.util.Properties;
 enum ReleasedContents {
     OF_020,
     OF_030,
-    OF_040;
+    OF_040,
+    OF_050;
 
     /** The length of all delays, visibility timeouts and times to live in the data. */
     static final Duration LIFETIME = Duration.ofHours(1);
+
+    /** Returns whether the release stored a list of {@linkplain ReleasedMembers members}. */
+    boolean hasMembers() {
+        return compareTo(OF_050) >= 0;
+    }
 
     void write(ElastickvNode node, InstantSource clock, Properties notes) {
         new ReleasedCollections(node).write(notes);
@@ -26,6 +32,9 @@ enum ReleasedContents {
         }
         if (compareTo(OF_040) >= 0) {
             new Release040Additions(node).write(notes);
+        }
+        if (compareTo(OF_050) >= 0) {
+            new Release050Additions(node).write();
         }
     }
 
@@ -40,6 +49,9 @@ enum ReleasedContents {
         if (compareTo(OF_040) >= 0) {
             new Release040Additions(node).check();
         }
+        if (compareTo(OF_050) >= 0) {
+            new Release050Additions(node).check();
+        }
     }
 
     void keepUsing(ElastickvNode node, InstantSource clock, Properties notes) throws Exception {
@@ -52,6 +64,9 @@ enum ReleasedContents {
         }
         if (compareTo(OF_040) >= 0) {
             new Release040Additions(node).keepUsing(notes);
+        }
+        if (compareTo(OF_050) >= 0) {
+            new Release050Additions(node).keepUsing();
         }
     }
 

@@ -7,20 +7,30 @@ import org.junit.jupiter.api.Test;
 /** Tests the {@link ReleasedContents} that a release wrote with one engine and one storage. */
 abstract class ReleasedContentsContract extends ReleasedDataContract {
     private final ReleasedContents contents;
+    private final int size;
 
     ReleasedContentsContract(ReleasedContents contents, String archive, TestEngine engine, int subnet, int size) {
         super(archive, engine, subnet, size);
         this.contents = contents;
+        this.size = size;
     }
 
     @Override
     protected final void write(ElastickvNode node, Properties notes) {
         contents.write(node, clock(), notes);
+        if (contents.hasMembers()) {
+            try (ElastickvNode visitor = startClient("visitor")) {
+                ReleasedMembers.join(visitor, notes);
+            }
+        }
     }
 
     @Override
     protected final void check(ElastickvNode node, Properties notes, Source source) {
         contents.check(node, clock(), notes);
+        if (contents.hasMembers() && source != Source.BACKUP) {
+            ReleasedMembers.check(node, notes, size);
+        }
     }
 
     @Override

@@ -30,7 +30,7 @@ abstract class ReleasedMeetingPlaceContract {
     private static final String TABLES = "database/tables.sql";
     private static final Bytes KEY = Bytes.utf8("after the upgrade");
 
-    private final ReleasedContents contents;
+    final ReleasedContents contents;
     private final String archive;
     private final String host;
 
@@ -76,10 +76,17 @@ abstract class ReleasedMeetingPlaceContract {
         Properties notes = new Properties();
         try (DisposableCluster cluster = cluster(nodes, place)) {
             ElastickvNode node = start(cluster, "released", Duration.ZERO);
-            contents.write(node, InstantSource.system(), notes);
+            write(node, notes);
             cluster.stop(List.of(node));
         }
         ReleasedDataContract.save(notes, Files.createDirectories(notesDirectory));
+    }
+
+    final void write(ElastickvNode node, Properties notes) {
+        contents.write(node, InstantSource.system(), notes);
+        if (contents.hasMembers()) {
+            ReleasedMembers.join(node, notes);
+        }
     }
 
     /** The second instance continues from the log that this version has shipped to the meeting place. */
@@ -91,6 +98,9 @@ abstract class ReleasedMeetingPlaceContract {
             ElastickvNode first = start(cluster, "first", offset);
             assertThat(first.statistics().acceptedLosses()).isZero();
             contents.check(first, clock, notes);
+            if (contents.hasMembers()) {
+                ReleasedMembers.check(first, notes, 1);
+            }
             first.store().put(KEY, KEY);
             cluster.stop(List.of(first));
 
