@@ -27,7 +27,7 @@ public final class ClusterVersion {
     /** The cluster version of release 0.4.0, commit 2607cb1f. */
     public static final int FIFTH = 5;
 
-    /** The cluster version of the commands and formats that were added after release 0.4.0. */
+    /** The cluster version of release 0.5.0, commit 1845d72a. */
     public static final int SIXTH = 6;
 
     /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
