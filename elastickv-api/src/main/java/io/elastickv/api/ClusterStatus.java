@@ -113,8 +113,8 @@ public interface ClusterStatus {
 
     /**
      * Returns the outage that makes the local node fail its {@linkplain Readiness#isReady readiness check} although the
-     * node knows a leader for every shard. Only a disposable node reports such an outage, and only while no shard
-     * serves.
+     * node knows a leader for every shard. A node reports such an outage while its own disk hangs. A disposable node
+     * also reports one while no shard serves.
      *
      * @return the reason in words that may change, or an empty optional if there is no such outage
      */

@@ -111,7 +111,9 @@ public abstract class AbstractClusterView implements ClusterView {
         if (reason != null) {
             return "node " + config.name() + " has stopped serving: " + reason;
         }
-        return Optional.ofNullable(isolation())
+        return router.gate()
+                .diskProblem()
+                .or(() -> Optional.ofNullable(isolation()))
                 .or(() -> new HealthReport(context, health, nodes()).outage())
                 .orElse(null);
     }

@@ -68,6 +68,9 @@ final class HealthReport {
     List<String> problems() {
         String self = context.config().name();
         List<String> problems = new ArrayList<>();
+        diskProblem().ifPresent(problems::add);
+        namesOf(node -> !node.name().equals(self) && node.attributes().containsKey(ShardHealth.STUCK_DISK))
+                .ifPresent(names -> problems.add("Nodes whose disk completes no writes: " + names + "."));
         if (shards.isEmpty()) {
             problems.add("The cluster has not formed yet, or this node has not reached it.");
         }
@@ -94,14 +97,18 @@ final class HealthReport {
     /**
      * See {@link io.elastickv.api.ClusterStatus#outage}. A node with a volume stays ready, because a StatefulSet starts
      * no missing member while another member is unready. A missing leader is left to the watch for lost majorities,
-     * which outwaits an election.
+     * which outwaits an election. A node whose own disk hangs is never ready.
      */
     Optional<String> outage() {
         boolean unready = context.config().deployment().disposable()
                 && !shards.isEmpty()
                 && shards.stream()
                         .allMatch(shard -> shard.leader().isPresent() && shard.state() == ShardInfo.State.NO_LEADER);
-        return unready ? Optional.of(String.join(" ", problems())) : Optional.empty();
+        return unready ? Optional.of(String.join(" ", problems())) : diskProblem();
+    }
+
+    private Optional<String> diskProblem() {
+        return context.router().gate().diskProblem().map(problem -> problem + ".");
     }
 
     /** See {@link io.elastickv.api.ClusterStatus#meetingPlace}. */

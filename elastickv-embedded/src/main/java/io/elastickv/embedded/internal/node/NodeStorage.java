@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
+import io.elastickv.embedded.internal.node.directory.DiskWatch;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.directory.NodeStores;
@@ -27,6 +28,7 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ServiceGate;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.NodeChannel;
@@ -39,6 +41,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +67,8 @@ public final class NodeStorage implements AutoCloseable {
     private final NodeCheckpoints checkpoints;
     private final LocalReplicas replicas;
     private final LogSource logSource;
+    private final ServiceGate gate;
+    private final List<EventLoop> loops;
 
     /** Null if the network has no JGroups channel to describe. */
     private final @Nullable RaftDiagnostics diagnostics;
@@ -90,6 +95,10 @@ public final class NodeStorage implements AutoCloseable {
         this.log = log;
         this.hosts = context.hosts();
         this.threads = context.threads();
+        this.gate = router.gate();
+        this.loops = IntStream.range(0, config.consensus().eventLoops())
+                .mapToObj(loopOf)
+                .toList();
         this.stores = NodeStores.open(config, directory.path(), router::isActive);
         this.diagnostics = channel instanceof ClusterChannel real ? new RaftDiagnostics(self, real) : null;
         this.memory = NodeStores.guard(config, config.storage().memoryLimit());
@@ -217,6 +226,9 @@ public final class NodeStorage implements AutoCloseable {
             }
         });
         checkpoints.excludeWhile(excluded);
+        checkpoints.fitTo(directory, memory);
+        DiskWatch watch = DiskWatch.start(self, directory, threads, () -> loops.forEach(EventLoop::leaveBlockedSync));
+        gate.watchDisk(watch::problem);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::checkChildren);
         threads.everyUnlessIdle(

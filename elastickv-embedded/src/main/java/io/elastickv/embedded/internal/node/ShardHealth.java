@@ -29,6 +29,9 @@ public final class ShardHealth {
 
     static final long TICK_MILLIS = 500;
 
+    /** The attribute of a node whose disk completes no writes. */
+    static final String STUCK_DISK = "elastickv.stuck-disk";
+
     private static final String ATTRIBUTE = "elastickv.outages";
 
     /** A text in a status has at most 65,535 bytes. */
@@ -177,6 +180,13 @@ public final class ShardHealth {
         uncommitted = entries;
         suspected = troubled;
         String text = announced.toString();
-        return text.isEmpty() ? attributes.remove(ATTRIBUTE) != null : !text.equals(attributes.put(ATTRIBUTE, text));
+        boolean diskChanged =
+                announce(attributes, STUCK_DISK, router.gate().diskProblem().isPresent() ? "true" : "");
+        return announce(attributes, ATTRIBUTE, text) || diskChanged;
+    }
+
+    /** Sets an attribute, or removes it if the text is empty. Returns whether the attribute has changed. */
+    private static boolean announce(Map<String, String> attributes, String name, String text) {
+        return text.isEmpty() ? attributes.remove(name) != null : !text.equals(attributes.put(name, text));
     }
 }

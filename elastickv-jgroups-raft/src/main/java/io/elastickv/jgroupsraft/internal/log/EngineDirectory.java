@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.raft.log.LogException;
-import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -66,8 +65,7 @@ public final class EngineDirectory extends DataDirectory {
         }
         requiredVersion = version;
         requireVersion(FIRST_VERSION);
-        log = SyncedLog.open(
-                NodeLogOptions.of(wal(), name).withFiles(logFiles()).withSegmentBytes(segmentBytes));
+        log = SyncedLog.open(logOptions(name).withSegmentBytes(segmentBytes));
         try {
             storageId = stored != 0 ? stored : createStorageId();
         } catch (RuntimeException | Error e) {

@@ -45,7 +45,7 @@ public final class FileErrors {
             return Optional.of(DESCRIPTOR_ADVICE);
         }
         if (error instanceof IOException) {
-            if (mentions(error, "no space left") || mentions(error, "quota exceeded")) {
+            if (isSpaceShortage(error)) {
                 return Optional.of("Free space on this file system");
             }
             if (error instanceof AccessDeniedException
@@ -55,6 +55,11 @@ public final class FileErrors {
             }
         }
         return error.getCause() == null ? Optional.empty() : advice(error.getCause());
+    }
+
+    /** Returns whether {@code error} reports a full disk or an exhausted quota. */
+    static boolean isSpaceShortage(Throwable error) {
+        return mentions(error, "no space left") || mentions(error, "quota exceeded");
     }
 
     private static boolean mentions(Throwable error, String text) {

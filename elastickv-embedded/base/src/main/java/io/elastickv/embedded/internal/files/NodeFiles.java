@@ -52,6 +52,11 @@ public interface NodeFiles {
         return false;
     }
 
+    /** Returns whether the disk has stopped completing operations. Does not block. */
+    default boolean isHanging() {
+        return false;
+    }
+
     /** An open file. Every read and write takes an explicit position. */
     interface NodeFile extends Closeable {
 

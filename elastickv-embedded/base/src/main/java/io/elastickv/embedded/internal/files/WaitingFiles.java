@@ -59,6 +59,11 @@ public final class WaitingFiles implements NodeFiles {
         return waitingThreads.get() > 0;
     }
 
+    @Override
+    public boolean isHanging() {
+        return files.isHanging();
+    }
+
     private <T> T retrying(Path path, Attempt<T> attempt) throws IOException {
         boolean waiting = false;
         try {

@@ -22,9 +22,9 @@ public final class FullNode {
     /** Returns the exception for a write that would add data to a shard with replicas on the given full nodes. */
     public static OverloadedException refusal(int shard, List<String> nodes) {
         return new OverloadedException(
-                "shard " + shard + ": the memory of " + nodes + ADVICE
+                "shard " + shard + ": the disk or the memory of " + nodes + ADVICE
                         + " (the log of a full node names the limit that it has reached;"
-                        + " with disk storage, free disk space)",
+                        + " if that limit is the disk, free disk space)",
                 RETRY_AFTER);
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * batch. Larger batches need less CPU time per operation.
  *
  * <p>Code on the event loop must not block, with one exception. When the disk is fast, the event loop itself syncs the
- * log to disk; see {@link NodeLog#commitHere}.
+ * log to disk; see {@link NodeLog#commitHere}. If such a sync hangs, a new thread continues the loop; see
+ * {@link #leaveBlockedSync}.
  *
  * <p>{@link #execute} may be called from any thread. Unless documented otherwise, all other methods must be called on
  * the event loop.
@@ -78,7 +80,13 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     private final MpscUnboundedAtomicArrayQueue<Runnable> mailbox = new MpscUnboundedAtomicArrayQueue<>(1024);
     private final Object lateTasks = new Object();
-    private final Thread thread;
+
+    /** The thread that runs the loop. It changes only in {@link #leaveBlockedSync}. */
+    private volatile Thread thread;
+
+    /** The loop's thread while it may be syncing the log. The thread that clears this field continues the loop. */
+    private final AtomicReference<@Nullable Thread> syncing = new AtomicReference<>();
+
     private final LongSupplier nanos;
     private final LongSupplier wallMillis;
     private final @Nullable NodeLog log;
@@ -109,7 +117,7 @@ public final class EventLoop implements Executor, AutoCloseable {
     /** Whether this iteration has submitted a batch to the log. */
     private boolean submitted;
 
-    private final Starvation starvation;
+    private Starvation starvation;
 
     private final WaitClock waits;
 
@@ -148,6 +156,34 @@ public final class EventLoop implements Executor, AutoCloseable {
     /** Starts the thread. */
     public void start() {
         thread.start();
+    }
+
+    /**
+     * Continues the loop on a new thread if its thread is syncing the log, so that a hanging disk stops neither the
+     * timeouts nor the network. The old thread finishes the write as the log's writer thread would, and then ends. This
+     * is safe because the sync is the last step of an iteration. May be called from any thread.
+     */
+    public void leaveBlockedSync() {
+        Thread blocked = syncing.get();
+        if (blocked == null) {
+            return;
+        }
+
+        Thread successor = new LoopThread(() -> succeed(blocked), blocked.getName());
+        successor.setDaemon(true);
+        successor.setContextClassLoader(blocked.getContextClassLoader());
+        successor.start();
+    }
+
+    /** The successor claims the loop itself, so the loop keeps its old thread if no new thread can be started. */
+    private void succeed(Thread blocked) {
+        Starvation fresh = new Starvation(nanos.getAsLong(), THREADS::getCurrentThreadCpuTime);
+        if (syncing.compareAndSet(blocked, null)) {
+            thread = Thread.currentThread();
+            starvation = fresh;
+            waits.end();
+            run();
+        }
     }
 
     /**
@@ -205,6 +241,9 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     private static final class LoopThread extends Thread {
+        /** Whether another thread continues the loop. Only this thread uses the field. */
+        boolean replaced;
+
         LoopThread(Runnable body, String name) {
             super(body, name);
         }
@@ -319,11 +358,16 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     private void run() {
+        LoopThread own = (LoopThread) Thread.currentThread();
         try {
             runGuarded(surroundings::started);
             while (true) {
+                boolean busy = iterateGuarded();
+                if (own.replaced) {
+                    return;
+                }
                 // If tasks have arrived in the meantime, park() returns without waiting.
-                if (iterateGuarded() && !dirty.isEmpty()) {
+                if (busy && !dirty.isEmpty()) {
                     continue;
                 }
                 if (stopped && mailbox.isEmpty()) {
@@ -332,10 +376,12 @@ public final class EventLoop implements Executor, AutoCloseable {
                 park(dueNanos());
             }
         } finally {
-            runGuarded(surroundings::close);
-            terminated = true;
-            runLateTasks();
-            runGuarded(surroundings::iterated);
+            if (!own.replaced) {
+                runGuarded(surroundings::close);
+                terminated = true;
+                runLateTasks();
+                runGuarded(surroundings::iterated);
+            }
         }
     }
 
@@ -394,19 +440,26 @@ public final class EventLoop implements Executor, AutoCloseable {
         runGuarded(surroundings::iterated);
         if (submitted && log != null) {
             submitted = false;
-            if (Thread.currentThread() == thread) {
+            if (Thread.currentThread() == thread && thread instanceof LoopThread own) {
                 long before = nanos.getAsLong();
                 // Syncing the log to disk blocks this thread, so the sync is the last step of the iteration. This
                 // iteration's messages and results have already been sent. While this thread is blocked, the other
                 // nodes can therefore write their logs, and the callers can continue.
                 boolean starved = starvation.isStarved(before, waits.totalNanos());
                 waits.begin(before);
+                syncing.set(own);
                 try {
                     if (log.commitHere(starved)) {
                         delays.blockedBySync(before, nanos.getAsLong());
                     }
                 } finally {
-                    waits.end();
+                    own.replaced = !syncing.compareAndSet(own, null);
+                    if (!own.replaced) {
+                        waits.end();
+                    }
+                }
+                if (own.replaced) {
+                    return false;
                 }
             } else {
                 // The current thread belongs to a test or simulation, which steps the event loop by hand. The test or

@@ -15,11 +15,13 @@ import io.elastickv.embedded.internal.raft.contract.StartingPoint;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.model.HistoryReplacedException;
+import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
+import io.elastickv.embedded.internal.raft.log.LogQuota;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;
 import java.util.Objects;
@@ -280,6 +282,10 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             callback.notProposed(Refusal.OVERLOADED, null);
             return;
         }
+        if (core.role() == Role.LEADER && !log.takeRoom(payload.length + (long) LogQuota.ENTRY_OVERHEAD_BYTES)) {
+            callback.notProposed(Refusal.OVERLOADED, null);
+            return;
+        }
         proposals.add(payload, callback);
         loop.markDirty(this);
     }
@@ -405,7 +411,18 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     /** Handles a message from another replica. */
     public void receive(String fromMember, RaftMessage message) {
         loop.assertInLoop();
+        if (message instanceof RaftMessage.AppendRequest append && !hasRoomFor(append.entries())) {
+            return; // The leader repeats the request, as it does after a loss in the network.
+        }
         guarded(() -> core.step(fromMember, message));
+    }
+
+    private boolean hasRoomFor(List<LogEntry> entries) {
+        long bytes = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += entries.get(i).countedBytes();
+        }
+        return bytes == 0 || log.takeRoom(bytes);
     }
 
     @Override

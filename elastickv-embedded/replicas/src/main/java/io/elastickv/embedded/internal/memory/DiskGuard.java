@@ -14,10 +14,13 @@ final class DiskGuard {
     /** A full node accepts writes again when its room exceeds the disk's reserve divided by this number. */
     private static final int RESUME_DIVISOR = 16;
 
+    /** The log and the compactions of a small store need at most this much space beyond the size of the data. */
+    private static final long SMALL_RESERVE_BYTES = 64 << 20;
+
     /** The time after which deleted data should have released its space. */
     private static final long RELEASE_NANOS = 30_000_000_000L;
 
-    private final Supplier<DiskSpace> space;
+    private volatile Supplier<DiskSpace> space;
     private final LongSupplier nanos;
     private long fullSinceNanos;
     private final LongSupplier storedBytes;
@@ -34,10 +37,20 @@ final class DiskGuard {
         this.storedBytes = storedBytes;
     }
 
-    /** Measures the disk. Returns a description of the shortage, or null if the disk has room for more data. */
+    /** Uses the given measurement from now on, so that no caller waits for a disk that hangs. */
+    void measured(DiskSpace latest) {
+        space = () -> latest;
+    }
+
+    /** Returns the disk with a reserve that fits the data, because other programs may own most of a large disk. */
+    private DiskSpace space() {
+        return space.get().withReserveOfAtMost(SMALL_RESERVE_BYTES + storedBytes());
+    }
+
+    /** Checks the disk. Returns a description of the shortage, or null if the disk has room for more data. */
     @Nullable
     String poll(boolean wasFull) {
-        DiskSpace now = space.get();
+        DiskSpace now = space();
         boolean staysFull = wasFull && nanos.getAsLong() - fullSinceNanos > RELEASE_NANOS;
         if (!wasFull || staysFull) {
             fullSinceNanos = nanos.getAsLong();
@@ -68,7 +81,7 @@ final class DiskGuard {
     }
 
     MemoryRoom room() {
-        long room = space.get().roomBytes();
+        long room = space().roomBytes();
         return MemoryRoom.ofDisk(new Pool(room, Math.max(1, storedBytes() + room)));
     }
 

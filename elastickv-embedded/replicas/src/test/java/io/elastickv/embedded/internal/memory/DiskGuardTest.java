@@ -25,6 +25,16 @@ final class DiskGuardTest {
     }
 
     @Test
+    void aSmallStoreFitsOnALargeDiskThatOthersHaveAlmostFilled() {
+        DiskGuard onLargeDisk = new DiskGuard(() -> new DiskSpace(1L << 40, 500L << 20), () -> stored, () -> 0);
+
+        stored = 100 << 20;
+        assertThat(onLargeDisk.poll(false)).isNull();
+        stored = 500 << 20;
+        assertThat(onLargeDisk.poll(false)).contains("500 MiB free");
+    }
+
+    @Test
     void theCapacityRisesWhenAnotherProgramFreesSpace() {
         assertThat(capacityAt(0, 0, 900)).isZero();
         assertThat(capacityAt(1, 0, 1_900)).isEqualTo(400);

@@ -16,6 +16,7 @@ public final class ServiceGate {
     private volatile boolean closed;
     private volatile @Nullable Runnable startupWait;
     private volatile Supplier<Optional<String>> obstacle = Optional::empty;
+    private volatile Supplier<Optional<String>> diskProblem = Optional::empty;
 
     /** Keeps the gate open only while the condition holds. The condition is evaluated for each request. */
     public void openWhile(BooleanSupplier mayServe) {
@@ -55,7 +56,17 @@ public final class ServiceGate {
         obstacle = source;
     }
 
+    /** Sets the source of {@link #diskProblem}. */
+    public void watchDisk(Supplier<Optional<String>> source) {
+        diskProblem = source;
+    }
+
+    /** Describes why this node's own disk completes no writes. The result is empty while the disk works. */
+    public Optional<String> diskProblem() {
+        return diskProblem.get();
+    }
+
     Optional<String> obstacle() {
-        return obstacle.get();
+        return diskProblem().or(obstacle);
     }
 }

@@ -11,12 +11,14 @@ import io.elastickv.embedded.internal.node.NodeStorage;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
+import io.elastickv.embedded.internal.node.directory.DiskWatch;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.FullNodes;
+import io.elastickv.embedded.internal.routing.Router;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -91,7 +93,11 @@ final class GroupStorage implements AutoCloseable {
      *     reading, the group must not write a checkpoint.
      * @param fullnessChanged runs after this node has become full, or has room again
      */
-    void begin(IntPredicate exporting, FullNodes fullNodes, Runnable fullnessChanged) {
+    void begin(IntPredicate exporting, Router router, Runnable fullnessChanged) {
+        FullNodes fullNodes = router.fullNodes();
+        shard.fitTo(directory, memory);
+        // The event loop of this engine never syncs the log.
+        router.gate().watchDisk(DiskWatch.start(config.name(), directory, threads, () -> {})::problem);
         shard.excludeCheckpointsWhile(exporting);
         threads.everyEvenIfBlocked(POLL_MILLIS, false, () -> {
             if (memory.poll()) {

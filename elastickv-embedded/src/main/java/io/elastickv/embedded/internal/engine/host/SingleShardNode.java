@@ -31,6 +31,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +123,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             engine.connect(null);
         } else {
             storage.connect(engine, this::failSoon);
-            storage.begin(services.backups()::isReserved, router.fullNodes(), roster::broadcast);
+            storage.begin(services.backups()::isReserved, router, roster::broadcast);
             services.limitHistories(storage.memory);
         }
         services.begin(lifecycle::isOpen);
@@ -237,6 +238,10 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
     }
 
     private @Nullable String readinessProblem() {
+        Optional<String> disk = router.gate().diskProblem();
+        if (disk.isPresent()) {
+            return disk.get();
+        }
         ShardRoute known = router.route(GroupRoute.GROUP);
         if (known == null || known.leader() == null) {
             String reason = diagnosis.missingLeader();

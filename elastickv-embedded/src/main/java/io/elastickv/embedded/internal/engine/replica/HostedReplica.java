@@ -28,6 +28,7 @@ import io.elastickv.embedded.internal.raft.core.model.Effects.ReadFailed;
 import io.elastickv.embedded.internal.raft.core.model.Effects.ReadReady;
 import io.elastickv.embedded.internal.raft.core.model.ReadFailure;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
+import io.elastickv.embedded.internal.raft.log.LogQuota;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.HashMap;
@@ -204,6 +205,10 @@ public final class HostedReplica implements CheckpointedReplica {
         loop().assertInLoop();
         if (stopped) {
             callback.notProposed(Refusal.FAILED, null);
+            return;
+        }
+        if (raftStatus.leading() && !log.takeRoom(payload.length + (long) LogQuota.ENTRY_OVERHEAD_BYTES)) {
+            callback.notProposed(Refusal.OVERLOADED, null);
             return;
         }
         proposals.add(payload, callback);

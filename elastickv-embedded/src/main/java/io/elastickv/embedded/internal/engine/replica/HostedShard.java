@@ -5,12 +5,14 @@ import static io.elastickv.embedded.internal.engine.replica.HostedReplica.GROUP_
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.engine.ConsensusProtocol;
 import io.elastickv.embedded.internal.engine.ReplicatedState;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotSenders;
+import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
@@ -135,6 +137,11 @@ public final class HostedShard implements LocalShard, AutoCloseable {
     @Override
     public ShardCheckpoints checkpoints() {
         return checkpoints;
+    }
+
+    /** See {@link CheckpointService#fitTo}. */
+    public void fitTo(DataDirectory directory, MemoryGuard guard) {
+        service.fitTo(directory, guard);
     }
 
     /** Returns the counters of checkpoints and snapshot transfers. */

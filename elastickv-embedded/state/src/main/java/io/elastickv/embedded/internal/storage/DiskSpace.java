@@ -6,6 +6,7 @@ import java.nio.file.Path;
 /** The size and the free space of the file system on which a node stores entries. */
 public record DiskSpace(long totalBytes, long freeBytes) {
     private static final long MAX_RESERVE_BYTES = 2L << 30;
+    private static final int RESERVE_DIVISOR = 4;
     private static final int SCALE_STEPS = 64;
     private static final DiskSpace UNLIMITED = new DiskSpace(Long.MAX_VALUE / 4, Long.MAX_VALUE / 4);
 
@@ -29,7 +30,12 @@ public record DiskSpace(long totalBytes, long freeBytes) {
      * Returns the space that new data must leave free, because deleting data needs space for the log and compactions.
      */
     public long reserveBytes() {
-        return Math.min(totalBytes / 4, MAX_RESERVE_BYTES);
+        return Math.min(totalBytes / RESERVE_DIVISOR, MAX_RESERVE_BYTES);
+    }
+
+    /** Returns this free space as a part of a file system that is small enough to need at most the given reserve. */
+    public DiskSpace withReserveOfAtMost(long bytes) {
+        return new DiskSpace(Math.min(totalBytes, RESERVE_DIVISOR * bytes), freeBytes);
     }
 
     /** Shrinks the size of a file or a buffer in proportion to the reserve, which is smaller on a disk below 8 GiB. */

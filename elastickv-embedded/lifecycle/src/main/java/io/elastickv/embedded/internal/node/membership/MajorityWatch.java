@@ -137,8 +137,8 @@ public final class MajorityWatch {
             findStuckGroups();
         }
         Map<Integer, List<String>> missing = missing();
-        if (now - checkedNanos > STALL_NANOS) {
-            wholeNanos = now; // This process was stalled, so the silence of the others proves nothing.
+        if (now - checkedNanos > STALL_NANOS || router.gate().diskProblem().isPresent()) {
+            wholeNanos = now; // This process or its disk was stalled, so the silence of the others proves nothing.
         }
         checkedNanos = now;
         long delayNanos = config.deployment().disposable() ? DISPOSABLE_DELAY_NANOS : DELAY_NANOS;

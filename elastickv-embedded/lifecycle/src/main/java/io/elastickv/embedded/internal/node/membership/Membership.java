@@ -36,6 +36,7 @@ import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -424,6 +425,10 @@ public final class Membership implements Greeting.Members {
      * @param revision this node's catalog revision
      */
     public @Nullable String readinessProblem(List<ShardInfo> shards, long revision) {
+        Optional<String> disk = router.gate().diskProblem();
+        if (disk.isPresent()) {
+            return disk.get();
+        }
         List<Integer> leaderless = shards.stream()
                 .filter(shard -> shard.leader().isEmpty())
                 .map(ShardInfo::id)

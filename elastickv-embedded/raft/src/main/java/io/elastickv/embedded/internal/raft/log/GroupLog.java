@@ -69,12 +69,14 @@ public final class GroupLog {
         positions = new SparseIndex(log.locations());
     }
 
-    /**
-     * Returns whether the node's log {@linkplain NodeLog#isStalled makes no progress} because the process has no free
-     * file descriptor.
-     */
+    /** Returns whether the node's log {@linkplain NodeLog#isStalled makes no progress}. */
     public boolean isStalled() {
         return log.isStalled();
+    }
+
+    /** Returns whether the disk has room for further entries of the given size; see {@link LogQuota#take}. */
+    public boolean takeRoom(long bytes) {
+        return log.quota().take(bytes);
     }
 
     /** See {@link NodeLog#isIdle}. */

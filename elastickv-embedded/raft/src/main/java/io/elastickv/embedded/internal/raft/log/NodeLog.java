@@ -53,6 +53,7 @@ public final class NodeLog implements AutoCloseable {
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile Consumer<Throwable> failureListener = cause -> {};
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final LogQuota quota = new LogQuota();
     private final SegmentFiles files;
     private final LocationStore locations;
     private final LogReader reader;
@@ -192,9 +193,9 @@ public final class NodeLog implements AutoCloseable {
         return failure.get() != null;
     }
 
-    /** Returns whether the log makes no progress because the process has no free file descriptor. */
+    /** Returns whether the log makes no progress, because the disk hangs or the process has no free file descriptor. */
     public boolean isStalled() {
-        return options.files().isWaitingForDescriptor();
+        return options.files().isWaitingForDescriptor() || options.files().isHanging();
     }
 
     /**
@@ -287,6 +288,16 @@ public final class NodeLog implements AutoCloseable {
      */
     public boolean memoryLost() {
         return groups.values().stream().anyMatch(GroupLog::memoryLost);
+    }
+
+    /** Returns the limit on the growth of the log, which the callers of {@link #submit} must observe. */
+    public LogQuota quota() {
+        return quota;
+    }
+
+    /** Makes the segments end at the given size, if that is less than the configured size. */
+    public void limitSegments(long bytes) {
+        files.limitSegments(bytes);
     }
 
     /** Returns the size on disk of the segments in use, including preallocated space. */

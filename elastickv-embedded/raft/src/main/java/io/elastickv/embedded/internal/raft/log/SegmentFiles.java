@@ -61,6 +61,7 @@ final class SegmentFiles {
     private volatile long start = LogFormat.FIRST_SEGMENT;
     private volatile long bytes;
     private volatile long spareBytes;
+    private volatile long segmentBytes;
 
     /** The files of the segments before this one are deleted when they are freed, instead of becoming spares. */
     private volatile long deleteBefore;
@@ -71,6 +72,7 @@ final class SegmentFiles {
     SegmentFiles(NodeLogOptions options) {
         this.options = options;
         files = options.files();
+        segmentBytes = options.segmentBytes();
     }
 
     /**
@@ -78,6 +80,16 @@ final class SegmentFiles {
      */
     long start() {
         return start;
+    }
+
+    /** Returns the file size at which a new segment is started. */
+    long segmentBytes() {
+        return segmentBytes;
+    }
+
+    /** Implements {@link NodeLog#limitSegments}. May be called from any thread. */
+    void limitSegments(long limitBytes) {
+        segmentBytes = Math.min(limitBytes, options.segmentBytes());
     }
 
     /** Returns the total size of the segment files. */
@@ -191,7 +203,7 @@ final class SegmentFiles {
                 LogFormat.putSegmentHeader(block, header, crc);
                 long allocated = Math.max(size, writeFully(file, block, 0));
                 if (!header.recycled()) {
-                    long target = Math.min(allocated + options.preallocateBytes(), options.segmentBytes());
+                    long target = Math.min(allocated + options.preallocateBytes(), segmentBytes);
                     writeZeros(file, allocated, target);
                     allocated = Math.max(allocated, target);
                 }
@@ -240,7 +252,7 @@ final class SegmentFiles {
                 Path path = path(segment.getKey());
                 if (segment.getKey() >= deleteBefore
                         && spares.size() < options.maxSpareSegments()
-                        && segment.getValue() <= options.segmentBytes()) {
+                        && segment.getValue() <= segmentBytes) {
                     Path spare = options.directory().resolve(LogFormat.spareName(segment.getKey()));
                     files.move(path, spare);
                     spares.add(spare);
@@ -296,7 +308,7 @@ final class SegmentFiles {
         try {
             try (NodeFile file = files.openForWriting(spare)) {
                 long size = LogFormat.SEGMENT_HEADER_BYTES + (long) options.preallocateBytes();
-                writeZeros(file, 0, Math.min(size, options.segmentBytes()));
+                writeZeros(file, 0, Math.min(size, segmentBytes));
             }
             spares.add(spare);
             return true;
@@ -312,7 +324,7 @@ final class SegmentFiles {
     }
 
     private void updateBytes() {
-        spareBytes = spares.size() * options.segmentBytes();
+        spareBytes = spares.size() * segmentBytes;
         bytes = sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 

@@ -132,7 +132,7 @@ final class SegmentWriter {
     }
 
     private boolean isTooLong(long frameLength) {
-        return position + frameLength + CONTINUED_BYTES > options.segmentBytes();
+        return position + frameLength + CONTINUED_BYTES > files.segmentBytes();
     }
 
     /**
@@ -236,7 +236,7 @@ final class SegmentWriter {
         if (end < allocated) {
             return;
         }
-        long target = Math.max(end, Math.min(end + options.preallocateBytes(), options.segmentBytes()));
+        long target = Math.max(end, Math.min(end + options.preallocateBytes(), files.segmentBytes()));
         SegmentFiles.writeZeros(file(), Math.max(end, allocated), target);
         allocated = target;
         files.resized(header.sequence(), allocated);

@@ -31,6 +31,7 @@ public final class NodeThreads implements AutoCloseable {
     private final ExecutorService driverRequests;
     private final ExecutorService splits;
     private final ExecutorService upkeep;
+    private final ScheduledExecutorService diskWatch;
     private final PeriodicTasks periodic;
     private final EssentialTasks essential = new EssentialTasks();
 
@@ -52,6 +53,7 @@ public final class NodeThreads implements AutoCloseable {
         this.driverRequests = pool(node, "driver", 8);
         this.splits = pool(node, "split", 1);
         this.upkeep = pool(node, "upkeep", 1);
+        this.diskWatch = environment.newTimer(name(node, "watchdog"));
         // Each task of this executor runs a batch of the application's callbacks. A callback may block for a long time,
         // so each task gets its own thread. Normally one or two threads are in use. Tasks are run even after shutdown,
         // because a caller may be waiting for the result.
@@ -137,6 +139,22 @@ public final class NodeThreads implements AutoCloseable {
         }
     }
 
+    /**
+     * Runs {@code task} after a delay, on a thread that never waits for the disk. Drops the task if the node is closed.
+     */
+    public void watchDisk(long millis, Runnable task) {
+        try {
+            ScheduledFuture<?> unused = diskWatch.schedule(guarded(task), millis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the node is closing, a task is dropped", e);
+        }
+    }
+
+    /** Returns whether {@link #close} has been called. */
+    public boolean isClosed() {
+        return control.isShutdown();
+    }
+
     /** Runs {@code task} every {@code millis} milliseconds, once {@link #startPeriodicTasks} has been called. */
     public void every(long millis, Runnable task) {
         periodic.add(millis, false, guarded(task));
@@ -172,7 +190,7 @@ public final class NodeThreads implements AutoCloseable {
      * returns true. Does not block.
      */
     public void runEssentialTasksWhile(BooleanSupplier controlMayBeBlocked) {
-        essential.runWhile(controlMayBeBlocked, callbacks);
+        essential.runWhile(controlMayBeBlocked, callbacks, environment::park);
     }
 
     /** Starts running the periodic tasks. Must be called only once. */
@@ -247,6 +265,7 @@ public final class NodeThreads implements AutoCloseable {
         driverRequests.shutdownNow();
         splits.shutdown();
         upkeep.shutdownNow();
+        diskWatch.shutdownNow();
         readers.shutdown();
         callbackPool.shutdown();
         try {

@@ -1,17 +1,17 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.Rpc;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class CheckpointService {
 
     private final NodeConfig.Storage storage;
+    private final NodeLog log;
     private final NodeThreads threads;
     private final CheckpointMetrics figures = new CheckpointMetrics();
     private final Environment environment;
@@ -47,6 +48,7 @@ public final class CheckpointService {
             SnapshotSenders senders,
             Predicate<ClusterFeature> isActive) {
         this.storage = config.storage();
+        this.log = log;
         this.threads = threads;
         this.environment = config.environment();
         this.pace = new DutyCycle(environment::nanoTime, environment::park);
@@ -64,13 +66,6 @@ public final class CheckpointService {
                 threads.background(),
                 () -> threads.control(this::poll),
                 environment::nanoTime);
-        Path directory = storage.dataDirectory();
-        if (config.deployment().meetingPlace() != null && directory != null) {
-            // Unshipped entries may take half of the remaining space. A log of two segments cannot shrink further.
-            long least = 2 * storage.segmentBytes();
-            checkpointer.limitLogTo(() ->
-                    log.sizeBytes() <= least ? least : DiskSpace.of(directory).freeBytes());
-        }
         this.server = new SnapshotServer(
                 filesOf,
                 senders,
@@ -96,6 +91,11 @@ public final class CheckpointService {
                 pace,
                 figures,
                 environment::nanoTime);
+    }
+
+    /** Fits the log and the checkpoints to the directory's disk, and tells the guard when that disk is full. */
+    public void fitTo(DataDirectory directory, MemoryGuard guard) {
+        checkpointer.fitTo(new DiskKeeper(directory, log, guard, storage.onDisk()));
     }
 
     /** Returns the component that decides when checkpoints are written. */

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.memory.DiskBudget;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.SpaceReclaimer.Step;
@@ -18,6 +19,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -36,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * each group's log as far as the group's checkpoints allow. Groups are chosen in this order:
  *
  * <ol>
+ *   <li>if the disk has room for only one checkpoint of each group, a group that has more (see {@link DiskBudget});
  *   <li>a group for which a checkpoint was requested;
  *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
  *   <li>among the remaining groups, the checkpointer chooses the group whose log has grown the most relative to the
@@ -58,6 +61,8 @@ public final class Checkpointer {
      * its urgency rises as the log grows. A routine checkpoint therefore goes first only if it is clearly overdue.
      */
     private static final double RECLAIM_URGENCY = 1.5;
+
+    private static final long MIN_DELETED_BYTES = 64 << 10;
 
     /** The number of consecutive failed checkpoints of a group, and the earliest time for its next checkpoint. */
     private static final class Attempts {
@@ -87,7 +92,11 @@ public final class Checkpointer {
     private volatile boolean awaited;
 
     private volatile IntPredicate claimed = group -> false;
-    private volatile LongSupplier affordableBytes = () -> Long.MAX_VALUE;
+    private volatile @Nullable DiskKeeper disk;
+
+    /** Whether the disk has room for only one checkpoint of each group. Only the polling thread uses the field. */
+    private boolean keepsOne;
+
     private volatile boolean closed;
 
     /**
@@ -163,9 +172,10 @@ public final class Checkpointer {
         claimed = byOthers;
     }
 
-    /** Lowers the configured limit of the log whenever {@code bytes} returns less. */
-    void limitLogTo(LongSupplier bytes) {
-        affordableBytes = bytes;
+    /** Makes the log and the checkpoints follow the free space of the disk. */
+    void fitTo(DiskKeeper keeper) {
+        keeper.poll(groups.get(), false);
+        disk = keeper;
     }
 
     /** Stops starting checkpoints. A checkpoint in progress may fail after this call. */
@@ -184,7 +194,11 @@ public final class Checkpointer {
         Map<Integer, CheckpointedReplica> sorted = new TreeMap<>();
         groups.get().forEach(group -> sorted.put(group.groupId(), group));
         reclaimer.update(sorted, nanos.getAsLong());
-        Set<Integer> pressing = logIsTooLarge(sorted.values()) ? log.groupsPinning() : Set.of();
+        DiskKeeper keeper = disk;
+        DiskBudget budget = keeper == null ? null : keeper.poll(sorted.values(), isWriting());
+        keepsOne = budget != null && budget.keepsOneCheckpoint();
+        boolean tooLarge = (budget != null && budget.isLogTooLarge()) || logIsTooLarge(sorted.values());
+        Set<Integer> pressing = tooLarge ? log.groupsPinning() : Set.of();
         for (CheckpointedReplica group : sorted.values()) {
             compact(group, pressing.contains(group.groupId()));
         }
@@ -197,16 +211,76 @@ public final class Checkpointer {
                     && !running.status().failed()) {
                 return;
             }
-            next = mostUrgent(sorted.values(), pressing);
+            CheckpointedReplica surplus = withSurplus(sorted.values(), pressing);
+            next = surplus != null ? surplus : mostUrgent(sorted.values(), pressing);
             running = next;
-            if (next != null) {
+            if (surplus != null) {
+                step = Step.KEEP_ONLY_NEWEST;
+            } else if (next != null) {
                 step = step(next, pressing);
                 awaited = requested.remove(next.groupId()) && !unhurried.remove(next.groupId());
             }
         }
         if (next != null) {
+            if (keeper != null && (step == Step.CHECKPOINT || step == Step.INDEPENDENT_CHECKPOINT)) {
+                keeper.makeRoomFor(next);
+            }
             start(next, step);
         }
+    }
+
+    private synchronized boolean isWriting() {
+        return running != null;
+    }
+
+    private boolean keepsOne(CheckpointedReplica group) {
+        return keepsOne && !group.snapshots().isOnDisk();
+    }
+
+    /**
+     * Returns a group whose older checkpoints or log must be deleted before the disk has room for the next checkpoint,
+     * or null if there is no such group.
+     */
+    @GuardedBy("this")
+    private @Nullable CheckpointedReplica withSurplus(Collection<CheckpointedReplica> all, Set<Integer> pressing) {
+        for (CheckpointedReplica group : all) {
+            ReplicaStatus status = group.status();
+            List<Snapshot> kept = status.checkpoints();
+            if (!keepsOne(group) || status.failed() || status.stateLost() || kept.isEmpty()) {
+                continue;
+            }
+            Attempts earlier = attempts.get(group.groupId());
+            boolean backsOff =
+                    earlier != null && earlier.failures > 0 && nanos.getAsLong() - earlier.notBeforeNanos < 0;
+            boolean holdsLog = pressing.contains(group.groupId())
+                    && status.firstIndex() <= kept.get(0).index();
+            if ((kept.size() > 1 || holdsLog)
+                    && !group.isVerified(kept.get(0))
+                    && !backsOff
+                    && !claimed.test(group.groupId())) {
+                return group;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns the step that releases the space of a group's deleted data. On a disk that has room for only one
+     * checkpoint, even a small deletion is worth a checkpoint, because the node may be refusing writes.
+     */
+    private Step reclaimingStep(CheckpointedReplica group) {
+        if (!keepsOne(group) || group.snapshots().areOutdated()) {
+            return reclaimer.next(group);
+        }
+        ReplicaStatus status = group.status();
+        if (status.failed() || status.stateLost() || status.checkpoints().isEmpty()) {
+            return Step.NONE;
+        }
+        long live = group.snapshots().liveBytes();
+        Snapshot newest = status.checkpoints().get(0);
+        return newest.index() < status.appliedIndex() && newest.bytes() - live > Math.max(MIN_DELETED_BYTES, live / 64)
+                ? Step.INDEPENDENT_CHECKPOINT
+                : Step.NONE;
     }
 
     /**
@@ -233,7 +307,7 @@ public final class Checkpointer {
      */
     private boolean logIsTooLarge(Collection<CheckpointedReplica> all) {
         long size = log.sizeBytes();
-        if (size <= Math.min(policy.logLimitBytes(), affordableBytes.getAsLong())) {
+        if (size <= policy.logLimitBytes()) {
             return false;
         }
         long needed = 0;
@@ -253,7 +327,7 @@ public final class Checkpointer {
         return last > 0 && status.checkpoints().get(last).index() >= status.firstIndex();
     }
 
-    private static long newestBytes(ReplicaStatus status) {
+    static long newestBytes(ReplicaStatus status) {
         return status.checkpoints().isEmpty() ? 0 : status.checkpoints().get(0).bytes();
     }
 
@@ -279,7 +353,7 @@ public final class Checkpointer {
                 continue;
             }
             double urgency = urgency(status, group.groupId(), pressing, requested.contains(group.groupId()));
-            if (reclaimer.next(group) != Step.NONE) {
+            if (reclaimingStep(group) != Step.NONE) {
                 urgency = Math.max(urgency, RECLAIM_URGENCY);
             }
             if (urgency >= bestUrgency) {
@@ -311,7 +385,7 @@ public final class Checkpointer {
      * priority over the steps that only free disk space.
      */
     private Step step(CheckpointedReplica group, Set<Integer> pressing) {
-        Step step = reclaimer.next(group);
+        Step step = reclaimingStep(group);
         int id = group.groupId();
         boolean due = urgency(group.status(), id, pressing, requested.contains(id)) >= 1;
         return due && step != Step.INDEPENDENT_CHECKPOINT ? Step.CHECKPOINT : step;

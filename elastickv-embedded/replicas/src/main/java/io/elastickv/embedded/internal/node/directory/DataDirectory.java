@@ -3,9 +3,13 @@ package io.elastickv.embedded.internal.node.directory;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.files.DirectoryLostException;
+import io.elastickv.embedded.internal.files.DiskActivity;
 import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.files.ReserveFile;
 import io.elastickv.embedded.internal.files.WaitingFiles;
+import io.elastickv.embedded.internal.files.WatchedFiles;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -51,6 +55,8 @@ public abstract class DataDirectory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String WRITABLE = "it must be a directory that this process can write to";
     private static final int MAX_IDENTITY_BYTES = 4_096;
+    private static final long MIN_PREALLOCATE_BYTES = 64 << 10;
+    private static final int PREALLOCATE_DIVISOR = 16;
     private static final Pattern NODE_ID = Pattern.compile("[0-9a-f]{32}");
     private static final Pattern INCARNATION = Pattern.compile("[0-9]{1,18}");
 
@@ -79,7 +85,15 @@ public abstract class DataDirectory implements AutoCloseable {
     private final Path directory;
     private final DirectoryLock lock;
     private final WaitingFiles files;
+
+    /** The log has its own instance, so that the node can tell a stalled log write from a stalled checkpoint write. */
     private final WaitingFiles logFiles;
+
+    private final DiskActivity activity = new DiskActivity();
+    private final DiskActivity logActivity;
+    private final ReserveFile reserve;
+    private final WatchedFiles watchedFiles;
+    private final WatchedFiles watchedLogFiles;
     private volatile @Nullable FileStore fileStore;
     private final String nodeId;
     private final long incarnation;
@@ -103,6 +117,8 @@ public abstract class DataDirectory implements AutoCloseable {
             throws IOException {
         this.directory = directory;
         this.lock = lock;
+        this.logActivity = environment.adapt(DiskActivity.class, new DiskActivity());
+        this.reserve = ReserveFile.open(directory, activity);
         Path file = directory.resolve(IDENTITY);
         Identity stored = Files.exists(file)
                 ? readIdentity(directory, name, engine, format)
@@ -114,8 +130,10 @@ public abstract class DataDirectory implements AutoCloseable {
         CheckedText.replace(directory, IDENTITY, text);
         lock.mark(file, text);
         NodeFiles guarded = lock.guard(environment.adapt(NodeFiles.class, NodeFiles.system()));
-        files = new WaitingFiles(guarded, name);
-        logFiles = new WaitingFiles(guarded, name);
+        watchedFiles = new WatchedFiles(guarded, activity, reserve);
+        watchedLogFiles = new WatchedFiles(guarded, logActivity, reserve);
+        files = new WaitingFiles(watchedFiles, name);
+        logFiles = new WaitingFiles(watchedLogFiles, name);
     }
 
     /**
@@ -266,20 +284,47 @@ public abstract class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns file operations like {@link #files()}, but for the write-ahead log only. The log has a separate instance,
-     * so that the node can tell a stalled log write from a stalled checkpoint write.
-     */
-    public NodeFiles logFiles() {
-        return logFiles;
-    }
-
-    /**
-     * Sets whether a file operation waits when the process has run out of file descriptors. Waiting is enabled only
-     * while the node runs, because starting or closing the node must not hang.
+     * Sets whether a file operation waits when the process has run out of file descriptors, and whether the log waits
+     * on a full disk. Waiting is enabled only while the node runs, because starting or closing the node must not hang.
+     * From the first call on, a part of the reserve is kept for the next start.
      */
     public void waitForDescriptors(boolean wait) {
         files.setEnabled(wait);
         logFiles.setEnabled(wait);
+        watchedFiles.keep(ReserveFile.LEAST_BYTES);
+        watchedLogFiles.keep(ReserveFile.RESTART_BYTES);
+        watchedLogFiles.waitForSpace(wait);
+    }
+
+    /** Returns the options for this directory's log, which preallocates less on a nearly full disk. */
+    public final NodeLogOptions logOptions(String nodeName) {
+        long step = Math.max(MIN_PREALLOCATE_BYTES, reserve.freeBytes() / PREALLOCATE_DIVISOR);
+        return NodeLogOptions.of(wal(), nodeName).withFiles(logFiles).withPreallocateBytes((int)
+                Math.min(step, NodeLogOptions.DEFAULT_PREALLOCATE_BYTES));
+    }
+
+    /** Returns the file that holds back disk space for this node. */
+    public ReserveFile reserve() {
+        return reserve;
+    }
+
+    /** Returns the directory that contains the checkpoints of all groups. */
+    public Path allCheckpoints() {
+        return directory.resolve(CHECKPOINTS);
+    }
+
+    /** Returns the modifications of the log. */
+    DiskActivity logActivity() {
+        return logActivity;
+    }
+
+    /** Returns the modifications of all other files. */
+    DiskActivity activity() {
+        return activity;
+    }
+
+    boolean isWaitingForSpace() {
+        return watchedLogFiles.isWaitingForSpace();
     }
 
     /** Sets the listener that is called when operations begin to wait for a descriptor. The listener must not block. */

@@ -4,7 +4,6 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -54,8 +53,8 @@ public record NodeDisk(
             return new NodeDisk(
                     directory,
                     config.environment()
-                            .openLog(NodeLogOptions.of(directory.wal(), config.name())
-                                    .withFiles(directory.logFiles())
+                            .openLog(directory
+                                    .logOptions(config.name())
                                     .withDurability(config.storage().durability())
                                     .withSegmentBytes(config.storage().segmentBytes())));
         } catch (LogException e) {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -10,6 +11,7 @@ import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -109,6 +111,11 @@ public final class NodeCheckpoints {
         if (!checkpointer.isPending(group)) {
             checkpointer.requestUnhurried(group);
         }
+    }
+
+    /** See {@link CheckpointService#fitTo}. */
+    public void fitTo(DataDirectory directory, MemoryGuard guard) {
+        service.fitTo(directory, guard);
     }
 
     /** Stops starting checkpoints. */

@@ -1,0 +1,52 @@
+package io.elastickv.embedded.internal.raft.log;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits how much the log may grow until the free disk space is measured again. Entries can arrive faster than
+ * checkpoints release the log, so without the limit, the log would take the space that the next checkpoint needs.
+ * Thread-safe.
+ */
+public final class LogQuota {
+    /** The approximate size that an entry has in the log in addition to its payload. */
+    public static final int ENTRY_OVERHEAD_BYTES = 48;
+
+    private record Grant(long shareBytes, long mostBytes, AtomicLong takenBytes) {}
+
+    private static final Grant UNLIMITED = new Grant(Long.MAX_VALUE, Long.MAX_VALUE, new AtomicLong());
+
+    private volatile Grant grant = UNLIMITED;
+
+    LogQuota() {}
+
+    /** Returns whether entries of the given size may be appended now, and if so, counts them. */
+    public boolean take(long bytes) {
+        Grant current = grant;
+        if (current.shareBytes == Long.MAX_VALUE) {
+            return true;
+        }
+        while (true) {
+            long taken = current.takenBytes.get();
+            if (taken >= current.shareBytes || taken + bytes > current.mostBytes) {
+                return false;
+            } else if (current.takenBytes.compareAndSet(taken, taken + bytes)) {
+                return true;
+            }
+        }
+    }
+
+    /** Returns the bytes that were taken since the last call of {@link #grant}. */
+    public long takenBytes() {
+        return grant.takenBytes.get();
+    }
+
+    /**
+     * Replaces the quota.
+     *
+     * @param shareBytes the size from which further entries are refused, or {@link Long#MAX_VALUE} for no limit
+     * @param mostBytes the size up to which the last entry may exceed the share, so that large entries do not starve
+     */
+    public void grant(long shareBytes, long mostBytes) {
+        grant = shareBytes == Long.MAX_VALUE ? UNLIMITED : new Grant(shareBytes, mostBytes, new AtomicLong());
+    }
+}
