@@ -88,6 +88,8 @@ public final class MemoryGuard {
 
     private volatile boolean full;
 
+    private volatile @Nullable String diskShortage;
+
     /** The estimated amount of stored data at which the node becomes full. */
     private volatile long capacityBytes = Long.MAX_VALUE;
 
@@ -212,6 +214,14 @@ public final class MemoryGuard {
         droppableBytes = bytes;
     }
 
+    /** Records a measurement of the disk. The node is full while {@code shortage} describes a lack of disk space. */
+    public void diskMeasured(DiskSpace space, @Nullable String shortage) {
+        diskShortage = shortage;
+        if (disk != null) {
+            disk.measured(space);
+        }
+    }
+
     /** Returns the current memory use. Any thread may call this. */
     public MemoryInfo usage() {
         if (disk != null) {
@@ -287,6 +297,7 @@ public final class MemoryGuard {
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
         capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);
+        reached = reached != null ? reached : diskShortage;
         if ((reached != null) == full) {
             return false;
         }
