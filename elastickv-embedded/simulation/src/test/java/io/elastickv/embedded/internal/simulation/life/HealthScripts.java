@@ -110,6 +110,22 @@ interface HealthScripts {
     }
 
     @Test
+    default void onlyTheNodeWhoseDiskHangsIsUnready() {
+        Scripts.onVolumes(Founding.JOIN, life -> {
+            List<Instance> all = startIdle(life, 3);
+            Instance stuck = all.get(0);
+            stuck.diskHangs = true;
+            life.counters.callAll(all.get(1), true);
+            life.pass(20 * SECOND);
+            assertThat(stuck.readiness().missing()).singleElement().asString().contains("The disk of node", "hangs");
+            assertThat(all.subList(1, 3)).allMatch(one -> one.readiness().isReady());
+            stuck.diskHangs = false;
+            assertRecovers(life, all);
+            assertThat(stuck.readiness().isReady()).isTrue();
+        });
+    }
+
+    @Test
     default void theVerdictShowsLostRequestsToAHealthyLeader() {
         Scripts.script(HealthScripts::loseWrites);
     }

@@ -19,6 +19,7 @@ import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.SimulatedBuilder;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.files.DiskActivity;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.memory.SimulatedMemory;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
@@ -81,6 +82,11 @@ final class Instance extends SimulatedProcess {
 
     /** Whether nothing more reaches the write-ahead log's file. */
     boolean diskHangs;
+
+    /** The operations on the log's files, and whether a hanging disk has left one of them unfinished. */
+    private @Nullable DiskActivity logActivity;
+
+    private boolean writeHangs;
 
     /** Why the last readiness probe has failed, or null. */
     @Nullable
@@ -411,6 +417,9 @@ final class Instance extends SimulatedProcess {
                     ports.listener()));
         } else if (part instanceof ShardHealth.Patience && life.bug == Life.Bug.VERDICT_COMES_LATE) {
             return type.cast(new ShardHealth.Patience(7 * SECOND));
+        } else if (part instanceof DiskActivity activity) {
+            logActivity = activity;
+            writeHangs = false;
         } else if (part instanceof LeasedReads.Limit) {
             return type.cast(life.keyLeases.limit);
         } else if (part instanceof ShardHost && life.bug == Life.Bug.COMMIT_DOES_NOT_WAIT) {
@@ -483,6 +492,14 @@ final class Instance extends SimulatedProcess {
     protected void afterTask() {
         if (!diskHangs) {
             super.afterTask();
+        }
+        if (logActivity != null && writeHangs != (diskHangs && hasLogWrites())) {
+            writeHangs = !writeHangs;
+            if (writeHangs) {
+                logActivity.begin();
+            } else {
+                logActivity.end();
+            }
         }
     }
 

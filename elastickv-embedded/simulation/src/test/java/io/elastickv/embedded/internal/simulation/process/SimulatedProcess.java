@@ -151,6 +151,12 @@ public class SimulatedProcess extends NodeEnvironment {
         }
     }
 
+    /** Returns whether batches are waiting for the simulated disk. */
+    protected final boolean hasLogWrites() {
+        NodeLog open = log;
+        return open != null && open.hasWrites();
+    }
+
     // ---- faults
 
     /** Delays each frame between this process and another one. */
