@@ -282,7 +282,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             callback.notProposed(Refusal.OVERLOADED, null);
             return;
         }
-        if (core.role() == Role.LEADER && !log.takeRoom(payload.length + (long) LogQuota.ENTRY_OVERHEAD_BYTES)) {
+        if (core.role() == Role.LEADER && !log.takeRoom(payload.length + (long) LogQuota.ENTRY_OVERHEAD_BYTES, true)) {
             callback.notProposed(Refusal.OVERLOADED, null);
             return;
         }
@@ -422,7 +422,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         for (int i = 0; i < entries.size(); i++) {
             bytes += entries.get(i).countedBytes();
         }
-        return bytes == 0 || log.takeRoom(bytes);
+        return bytes == 0 || log.takeRoom(bytes, false);
     }
 
     @Override

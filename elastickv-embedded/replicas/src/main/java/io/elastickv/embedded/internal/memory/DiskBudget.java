@@ -30,9 +30,9 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
         return freeBytes + logBytes + checkpointBytes;
     }
 
-    /** Returns the space that the log leaves free, for the application and for the node's small files. */
+    /** Returns the space that the log leaves free for small files, small entries and a restart. */
     public long marginBytes() {
-        return Math.max(2 * MIB, Math.min(64 * MIB, usableBytes() / 64));
+        return Math.max(3 * MIB, Math.min(64 * MIB, usableBytes() / 64));
     }
 
     /** Returns the smallest log with which overwrites and deletes make progress. It has room for a large value. */
@@ -57,7 +57,8 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
 
     /** Returns whether the replicas must delete their older checkpoints. */
     public boolean keepsOneCheckpoint() {
-        return dataBytes > Math.max(0, slackBytes() / 2);
+        // The log may have taken the room of the second checkpoints before another program filled the disk.
+        return dataBytes > slackBytes() / 2 || dataBytes > slackBytes() - logBytes + marginBytes() / 4;
     }
 
     private long logLimitBytes() {
@@ -107,7 +108,10 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
         if (slackBytes() > (hasReserve ? 2 : 1) * (RESERVE_BELOW_BYTES + dataBytes)) {
             return 0;
         }
-        long held = dataBytes + largestBytes + leastLogBytes() + marginBytes();
-        return Math.max(ReserveFile.LEAST_BYTES, held - logBytes - checkpointBytes);
+        // A large log cannot stand in for the room of a checkpoint, because only a checkpoint releases the log.
+        return ReserveFile.LEAST_BYTES
+                + marginBytes() / 4
+                + Math.max(0, dataBytes + largestBytes - checkpointBytes)
+                + Math.max(0, leastLogBytes() - logBytes);
     }
 }

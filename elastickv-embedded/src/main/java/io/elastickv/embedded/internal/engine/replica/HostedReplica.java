@@ -207,7 +207,7 @@ public final class HostedReplica implements CheckpointedReplica {
             callback.notProposed(Refusal.FAILED, null);
             return;
         }
-        if (raftStatus.leading() && !log.takeRoom(payload.length + (long) LogQuota.ENTRY_OVERHEAD_BYTES)) {
+        if (raftStatus.leading() && !log.takeRoom(payload.length + (long) LogQuota.ENTRY_OVERHEAD_BYTES, true)) {
             callback.notProposed(Refusal.OVERLOADED, null);
             return;
         }

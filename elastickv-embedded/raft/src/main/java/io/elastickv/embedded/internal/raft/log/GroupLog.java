@@ -75,8 +75,8 @@ public final class GroupLog {
     }
 
     /** Returns whether the disk has room for further entries of the given size; see {@link LogQuota#take}. */
-    public boolean takeRoom(long bytes) {
-        return log.quota().take(bytes);
+    public boolean takeRoom(long bytes, boolean leading) {
+        return log.quota().take(bytes, leading);
     }
 
     /** See {@link NodeLog#isIdle}. */

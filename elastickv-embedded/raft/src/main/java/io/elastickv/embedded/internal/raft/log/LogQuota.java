@@ -19,15 +19,18 @@ public final class LogQuota {
 
     LogQuota() {}
 
-    /** Returns whether entries of the given size may be appended now, and if so, counts them. */
-    public boolean take(long bytes) {
+    /**
+     * Returns whether entries of the given size may be appended now, and if so, counts them. A follower may take twice
+     * the share, because repeating dropped entries is much slower than repeating a refused proposal.
+     */
+    public boolean take(long bytes, boolean leading) {
         Grant current = grant;
         if (current.shareBytes == Long.MAX_VALUE) {
             return true;
         }
         while (true) {
             long taken = current.takenBytes.get();
-            if (taken >= current.shareBytes || taken + bytes > current.mostBytes) {
+            if (taken >= (leading ? 1 : 2) * current.shareBytes || taken + bytes > current.mostBytes) {
                 return false;
             } else if (current.takenBytes.compareAndSet(taken, taken + bytes)) {
                 return true;

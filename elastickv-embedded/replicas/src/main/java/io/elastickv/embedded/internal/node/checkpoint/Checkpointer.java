@@ -68,6 +68,9 @@ public final class Checkpointer {
     private static final class Attempts {
         int failures;
         long notBeforeNanos;
+
+        /** The free space at the last failure. With clearly more space, the next attempt need not wait. */
+        long freeBytes;
     }
 
     private final NodeLog log;
@@ -96,6 +99,9 @@ public final class Checkpointer {
 
     /** Whether the disk has room for only one checkpoint of each group. Only the polling thread uses the field. */
     private boolean keepsOne;
+
+    @GuardedBy("this")
+    private long freeBytes;
 
     private volatile boolean closed;
 
@@ -197,6 +203,9 @@ public final class Checkpointer {
         DiskKeeper keeper = disk;
         DiskBudget budget = keeper == null ? null : keeper.poll(sorted.values(), isWriting());
         keepsOne = budget != null && budget.keepsOneCheckpoint();
+        if (budget != null) {
+            retryIfSpaceHasReturned(budget);
+        }
         boolean tooLarge = (budget != null && budget.isLogTooLarge()) || logIsTooLarge(sorted.values());
         Set<Integer> pressing = tooLarge ? log.groupsPinning() : Set.of();
         for (CheckpointedReplica group : sorted.values()) {
@@ -226,6 +235,16 @@ public final class Checkpointer {
                 keeper.makeRoomFor(next);
             }
             start(next, step);
+        }
+    }
+
+    private synchronized void retryIfSpaceHasReturned(DiskBudget budget) {
+        freeBytes = budget.freeBytes();
+        for (Attempts earlier : attempts.values()) {
+            if (earlier.failures > 0 && freeBytes > 2 * earlier.freeBytes) {
+                earlier.freeBytes = freeBytes;
+                earlier.notBeforeNanos = nanos.getAsLong();
+            }
         }
     }
 
@@ -457,6 +476,7 @@ public final class Checkpointer {
                 now.failures = 0;
             } else {
                 failures = ++now.failures;
+                now.freeBytes = freeBytes;
                 delayNanos = Backoff.SLOW.nanos(failures - 1);
             }
             now.notBeforeNanos = nanos.getAsLong() + delayNanos;
