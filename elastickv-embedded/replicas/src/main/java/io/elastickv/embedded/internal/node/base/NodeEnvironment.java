@@ -50,9 +50,9 @@ public class NodeEnvironment extends Environment {
         return System.getenv().getOrDefault("HOSTNAME", "");
     }
 
-    /** Returns the kernel's boot ID, which all containers on a machine share, or an empty string if there is none. */
+    /** Returns the {@link BootId}, which all containers on a machine share, or an empty string if there is none. */
     public String bootId() {
-        return NodeLogOptions.readBootId();
+        return BootId.read();
     }
 
     /** Reads the clock that measures the work of applying a command. In a simulation, work takes no virtual time. */
