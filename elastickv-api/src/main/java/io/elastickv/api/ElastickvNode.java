@@ -274,6 +274,27 @@ public interface ElastickvNode extends AutoCloseable {
     void awaitReady(Duration timeout);
 
     /**
+     * Begins to make this node's data safe, because the process is about to end. Call this method as soon as the stop
+     * begins, before the application waits for its last requests. The platform may kill the process during that wait.
+     *
+     * <p>A disposable node hands its replicas to the nodes that stay. Until that is done, or if no node stays, writes
+     * that depend on this node wait for the meeting place. The node keeps serving all calls until {@link #close}, which
+     * is still necessary. The preparation cannot be undone. On other nodes, this method has no effect, because their
+     * data survives a kill.
+     *
+     * <p>The work continues in the background after this method returns. Any thread may call this method, and may
+     * repeat the call.
+     *
+     * @param timeout how long to wait for the data to be safe, or zero to return at once
+     * @return whether the data is known to be safe, so that a kill would lose no write and need no operator. The
+     *     default implementation does nothing, and returns false.
+     * @throws IllegalArgumentException if the timeout is negative
+     */
+    default boolean prepareToStop(Duration timeout) {
+        return false;
+    }
+
+    /**
      * Stops this node. Closing a node again has no effect. Stopping has these effects:
      *
      * <ul>

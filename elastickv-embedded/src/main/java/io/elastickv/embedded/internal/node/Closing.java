@@ -22,10 +22,15 @@ final class Closing {
     private final AtomicReference<@Nullable Thread> closer = new AtomicReference<>();
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    Closing(NodeConfig config, Runnable close) {
+    Closing(NodeConfig config, Runnable prepareToStop, Runnable close) {
         this.settings = config.deployment();
         this.close = close;
-        this.hook = new Thread(this::run, "elastickv-" + config.name() + "-shutdown");
+        this.hook = new Thread(
+                () -> {
+                    prepareToStop.run(); // The platform may not grant the whole time of a hand-over.
+                    run();
+                },
+                "elastickv-" + config.name() + "-shutdown");
     }
 
     /** Registers the shutdown hook, if the node is configured to have one. */

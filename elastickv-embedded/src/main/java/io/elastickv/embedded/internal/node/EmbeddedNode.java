@@ -219,7 +219,8 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         if (deployment != null) {
             services.statistics.include(deployment);
         }
-        this.closing = new Closing(config, () -> closeUninterruptibly(this::handOverAndEnd));
+        this.closing = new Closing(
+                config, () -> prepareToStop(Duration.ZERO), () -> closeUninterruptibly(this::handOverAndEnd));
         if (storage != null) {
             services.limitHistories(storage.memory());
         }
@@ -530,6 +531,14 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     @Override
     public void close() {
         closing.run();
+    }
+
+    @Override
+    public boolean prepareToStop(Duration timeout) {
+        boolean keepsItsData = super.prepareToStop(timeout);
+        return deployment != null && config.deployment().disposable()
+                ? deployment.prepareToStop(timeout)
+                : keepsItsData;
     }
 
     private void handOverAndEnd() {

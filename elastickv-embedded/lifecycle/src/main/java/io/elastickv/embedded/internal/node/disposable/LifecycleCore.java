@@ -83,9 +83,14 @@ final class LifecycleCore {
     private final RollCall rollCall;
     private final long mayFoundNanos;
     private final Durations<String> absences = new Durations<>();
+    private final Durations<State> handOver = new Durations<>();
 
     private State state = State.WAITING;
     private boolean closeRequested;
+
+    /** Whether the {@link EarlyHandOver} decides about the node's drain until the node is closed. */
+    private boolean stopAnnounced;
+
     private String problem = "the meeting place has not answered yet";
     private long floorMillis;
 
@@ -280,6 +285,9 @@ final class LifecycleCore {
     private List<Effect> asMember(Poll poll) {
         NodeView view = poll.view;
         advanceTo(State.MEMBER);
+        if (stopAnnounced) {
+            return List.of(UNBLOCKED);
+        }
         if (!closeRequested
                 && poll.mayHaveOldDrain
                 && view.draining().contains(name)
@@ -317,6 +325,16 @@ final class LifecycleCore {
 
     // ---- leaving
 
+    List<Effect> onStopAnnounced() {
+        stopAnnounced = !hasReached(State.DRAINING) || stopAnnounced;
+        return List.of();
+    }
+
+    /** Returns whether the stop was announced before the final hand-over began. */
+    boolean isStopAnnounced() {
+        return stopAnnounced;
+    }
+
     List<Effect> onCloseRequested() {
         closeRequested = true;
         return List.of();
@@ -338,6 +356,10 @@ final class LifecycleCore {
 
     List<Effect> onHandOverTick(NodeView view, long nanos) {
         Set<String> gone = absences.lasting(view.members(false), PATIENCE_NANOS, nanos);
+        // The last fifth of the time is needed to end the cluster.
+        boolean isLate = !handOver.lasting(
+                        Set.of(State.DRAINING), settings.handOverTimeout().toNanos() / 5 * 4, nanos)
+                .isEmpty();
         if (hasEnded()) {
             return List.of();
         } else if (!view.members().containsKey(name)) {
@@ -357,6 +379,10 @@ final class LifecycleCore {
                     .toList();
         } else if (settings.meetingPlace() == null) {
             problem = "no instance stays, and there is no meeting place that could keep the data";
+        } else if (state == State.DRAINING
+                && !isLate
+                && view.present().keySet().stream().anyMatch(view::isFinishing)) {
+            problem = "another instance still needs the cluster for its last requests";
         } else if (gone.containsAll(view.members(false))) {
             return stopCluster(view);
         }

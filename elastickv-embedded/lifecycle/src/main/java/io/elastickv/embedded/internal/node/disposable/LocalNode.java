@@ -24,6 +24,8 @@ interface LocalNode {
     /** How far a member has come in stopping the whole cluster. */
     enum Stage {
         SERVING,
+        /** The node is about to stop, but its application still needs the cluster for the last requests. */
+        FINISHING,
         /** The member's queue consumers, transactions and locks have ended. */
         CLOSED,
         /** The member's shards accept no more requests, and all accepted writes have been applied or have failed. */
@@ -57,6 +59,17 @@ interface LocalNode {
 
         boolean isAllDraining() {
             return !members.isEmpty() && draining.containsAll(members.keySet());
+        }
+
+        /** Returns whether another member is present, and has not begun to stop. */
+        boolean hasStayingMemberBesides(String self) {
+            return members(true).stream()
+                    .anyMatch(name -> !name.equals(self) && !draining.contains(name) && !isFinishing(name));
+        }
+
+        boolean isFinishing(String name) {
+            Peer peer = present.get(name);
+            return peer != null && peer.stage == Stage.FINISHING;
         }
 
         boolean isPresent(String name, String id) {
@@ -181,7 +194,7 @@ interface LocalNode {
     /** Returns whether a former member has recently left the cluster at the end of a drain. */
     boolean hasLeft(String member);
 
-    /** Advances this node to the next stage, and tells the other members. */
+    /** Moves this node to a stage, and tells the other members. */
     void enter(Stage stage);
 
     /** Exports all data of the cluster, and verifies the result. */

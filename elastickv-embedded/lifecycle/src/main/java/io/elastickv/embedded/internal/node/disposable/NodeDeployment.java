@@ -41,6 +41,7 @@ public final class NodeDeployment {
     private static final Logger LOG = LoggerFactory.getLogger(NodeDeployment.class);
     private static final long TICK_MILLIS = 250;
     private static final long SIZE_CHECK_MILLIS = 10_000;
+    private static final long SAFETY_CHECK_MILLIS = 100;
     private static final long SWEEP_MILLIS = 5_000;
     private static final Duration NOTABLE_LAG = Duration.ofSeconds(2);
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(1);
@@ -56,6 +57,7 @@ public final class NodeDeployment {
     private final @Nullable CallerShedding shedding;
     private final @Nullable Protection protection;
     private final LifecycleDriver driver;
+    private final EarlyHandOver early;
     private final NewcomerReadiness readiness;
     private final OncePerInterval sizeWarnings = new OncePerInterval(Duration.ofHours(1));
     private final long startMillis;
@@ -91,6 +93,7 @@ public final class NodeDeployment {
                 ? null
                 : new RecordPoller(context, access, saved, driver, NodeDirectory.hasCluster(directory()));
         this.protection = poller == null ? null : new Protection(context, access, poller);
+        this.early = new EarlyHandOver(context, protection);
         this.shedding = records == null || poller == null ? null : new CallerShedding(access, records, poller);
         access.context().router().gate().explainWith(this::obstacle);
         access.placement().checkJoinsWith(new JoinCheck(access.context(), records));
@@ -300,12 +303,35 @@ public final class NodeDeployment {
         }
     }
 
+    /** Implements {@link io.elastickv.api.ElastickvNode#prepareToStop} for a disposable node. */
+    public boolean prepareToStop(Duration timeout) {
+        Environment environment = config.environment();
+        long beganNanos = environment.nanoTime();
+        driver.report(LifecycleCore::onStopAnnounced);
+        access.placement().stopRejoining();
+        if (driver.ask(LifecycleCore::isStopAnnounced)) {
+            early.begin();
+        }
+        while (!node.hasEnded()) {
+            if (timeout.isZero()) {
+                return early.hasNoData();
+            } else if (early.isSafe()) {
+                return true;
+            } else if (Duration.ofNanos(environment.nanoTime() - beganNanos).compareTo(timeout) >= 0
+                    || !environment.pause(SAFETY_CHECK_MILLIS)) {
+                return false;
+            }
+        }
+        return !dataIsNeeded;
+    }
+
     /** Hands the data of a disposable node over, and blocks until that is done or has timed out. */
     public void handOver() {
         driver.report(LifecycleCore::onCloseRequested);
         if (settings.disposable()) {
             access.placement().stopRejoining();
             access.entry().stop();
+            early.end();
             node.closing();
             dataIsNeeded = node.hasEnded() ? NodeDirectory.hasCluster(directory()) : !isSaved();
         }

@@ -6,15 +6,19 @@ import io.elastickv.embedded.internal.node.shipping.WaitRule;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps the exposed groups waiting, and tells when the node can rely on that (ADR 0096). Thread-safe. */
 final class Protection {
+    private static final Logger LOG = LoggerFactory.getLogger(Protection.class);
     private static final Duration SHORT_LAG = Duration.ofSeconds(2);
     /** Leaders with a weaker setting never begin to wait, and must not keep a new node from being ready. */
     private static final long READINESS_NANOS = 5_000_000_000L;
@@ -30,6 +34,10 @@ final class Protection {
     private volatile @Nullable Long stoppingNanos;
     private volatile @Nullable Long readyNanos;
     private volatile long wholeNanos;
+    private volatile boolean leaving;
+
+    /** Used only by the control thread. */
+    private boolean reportedLoss;
 
     Protection(LifecycleContext context, NodeAccess access, RecordPoller poller) {
         this.context = context;
@@ -47,16 +55,58 @@ final class Protection {
         stoppingNanos = context.nanos();
     }
 
+    /** Makes the groups stop relying on this node. The caller must broadcast the node's status. */
+    void leave() {
+        rule.leave(access.gossip().attributes());
+        leaving = true;
+    }
+
+    boolean isLeaving() {
+        return leaving;
+    }
+
+    /** Lets the writes wait even with the setting {@code never}, because no node stays that could take the data. */
+    void waitDespiteSetting() {
+        ClusterRecord record = poller.last();
+        if (record != null
+                && record.logged
+                && record.rebuildsGroups()
+                && poller.reachesMeetingPlace()
+                && access.context().config().storage().durability() == SyncMode.FSYNC) {
+            access.logSource().policy().waitWhenAlone();
+        }
+    }
+
+    /** Logs an error once if this stop is going to lose the writes that have not waited for the meeting place. */
+    private void reportComingLoss() {
+        if (!reportedLoss
+                && !poller.reachesMeetingPlace()
+                && !context.node().view().hasStayingMemberBesides(context.name())
+                && !allVotesWait()) {
+            reportedLoss = true;
+            LOG.error(
+                    "node {} is stopping while its meeting place is unavailable, and no other instance stays. The"
+                            + " writes that were acknowledged during the outage will be lost, unless the meeting place"
+                            + " returns before the stop ends or the instances restart with their data directories."
+                            + " waitForMeetingPlace(ALWAYS) (elastickv.wait-for-meeting-place=always) prevents"
+                            + " such a loss",
+                    context.name());
+        }
+    }
+
     /** Must be called periodically on the control thread. */
     void tick() {
         Long since = stoppingNanos;
         // The rest of the time must suffice to recover from a machine that is lost just before the groups wait.
         if (since != null
+                && !leaving
                 && context.nanos() - since
                         >= context.settings().handOverTimeout().toNanos() / 5) {
-            stoppingNanos = null;
-            rule.leave(access.gossip().attributes());
+            leave();
             access.gossip().broadcast();
+        }
+        if (since != null || leaving) {
+            reportComingLoss();
         }
         for (ShardHost host : access.context().hosts().values()) {
             Configuration committed = host.group().status().committedConfiguration();
@@ -109,9 +159,12 @@ final class Protection {
                 && !record.lossPending
                 && poller.reachesMeetingPlace()
                 && !context.node().hasEnded()
-                && votes().allMatch(
-                                host -> rule.waitsAlready(host.group().status().committedConfiguration()))
+                && allVotesWait()
                 && askLog();
+    }
+
+    private boolean allVotesWait() {
+        return votes().allMatch(host -> rule.waitsAlready(host.group().status().committedConfiguration()));
     }
 
     private Stream<ShardHost> votes() {

@@ -396,7 +396,7 @@ final class RunningNode implements LocalNode {
     public void enter(Stage stage) {
         if (stage == Stage.CLOSED) {
             node.closeServices().run();
-        } else {
+        } else if (stage == Stage.SEALED) {
             context.router().gate().close();
             if (!onEachReplica((host, done) -> host.group().afterPendingProposals(() -> endKeyLeases(host, done)))) {
                 throw new UnavailableException("some writes are still in progress");

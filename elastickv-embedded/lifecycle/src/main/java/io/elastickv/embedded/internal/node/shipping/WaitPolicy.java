@@ -34,7 +34,7 @@ public final class WaitPolicy {
     private final CopyOnWriteArrayList<Promise> remembered = new CopyOnWriteArrayList<>();
     private final NodeContext context;
     private final NodeDirectory directory;
-    private final WaitMode chosen;
+    private volatile WaitMode chosen;
     private volatile boolean active;
     private volatile WaitMode promised;
     private volatile boolean deferred;
@@ -75,6 +75,13 @@ public final class WaitPolicy {
     /** Returns the mode that the node uses once the log is shipped. */
     public WaitMode chosen() {
         return chosen;
+    }
+
+    /** Raises the chosen mode to at least {@link WaitMode#WHEN_ALONE}. The next {@link #promise} makes it binding. */
+    public synchronized void waitWhenAlone() {
+        if (chosen == WaitMode.NEVER) {
+            chosen = context.config().placement().replicationFactor() == 1 ? WaitMode.ALWAYS : WaitMode.WHEN_ALONE;
+        }
     }
 
     WaitMode promised() {

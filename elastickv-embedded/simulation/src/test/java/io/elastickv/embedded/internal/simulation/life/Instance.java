@@ -330,18 +330,33 @@ final class Instance extends SimulatedProcess {
 
     /** Asks the application to end, and kills the process after the platform's grace period. */
     void stop() {
+        stop(null);
+    }
+
+    /**
+     * Stops an application that prepares its node for the stop, and then needs some time for its last requests.
+     *
+     * @param requestNanos that time, or null if the application only closes the node
+     */
+    void stop(@Nullable Long requestNanos) {
         if (stopping) {
             return;
         }
         life.trace(this + " stops");
         stopping = true;
         life.faults.stopped();
-        soon(() -> {
+        Runnable close = () -> {
             if (node != null) {
                 node.close();
             }
             endStop();
-        });
+        };
+        if (requestNanos == null || node == null) {
+            soon(close);
+        } else {
+            soon(() -> node.prepareToStop(Duration.ZERO));
+            after(requestNanos, close);
+        }
         after(5 * SECOND, () -> life.onMoment.accept(Moment.STOP_IS_LATE, this));
         after(24 * SECOND, () -> {
             life.hasLateStop |= life.instances.contains(this);
@@ -350,7 +365,8 @@ final class Instance extends SimulatedProcess {
         life.threads.time.after(30 * SECOND, this::endStop);
     }
 
-    private void endStop() {
+    /** Kills the process as a part of its regular stop, which justifies no loss. */
+    void endStop() {
         if (!isDead()) {
             exit();
             life.downtime.disturbed();
