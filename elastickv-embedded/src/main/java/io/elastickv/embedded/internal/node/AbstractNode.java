@@ -37,6 +37,7 @@ import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.transport.Rpc;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -183,6 +184,14 @@ public abstract class AbstractNode
     @Override
     public final String name() {
         return config.name();
+    }
+
+    @Override
+    public boolean prepareToStop(Duration timeout) {
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("the timeout must not be negative");
+        }
+        return true; // The data directory survives a kill.
     }
 
     @Override
