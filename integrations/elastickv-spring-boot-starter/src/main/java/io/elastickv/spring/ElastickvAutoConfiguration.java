@@ -15,6 +15,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
@@ -39,11 +40,14 @@ import org.springframework.core.env.Environment;
  * elastickv.disposable=true
  * elastickv.meeting-place=jdbc
  * elastickv.generate-shared-secret=true
+ * elastickv.wait-for-meeting-place=always
+ * elastickv.backup.retention=1d
  * </pre>
  *
  * <p>The application's startup waits for the cluster only if the node is disposable or {@code elastickv.await-cluster}
- * is set. At shutdown, the web server first completes its requests, and the beans that depend on the node are
- * destroyed. The node closes after both, and before the {@code DataSource} of its meeting place.
+ * is set. At shutdown, a disposable node begins to make its data safe at once. The web server then completes its
+ * requests, and the beans that depend on the node are destroyed. The node closes after both, and before the
+ * {@code DataSource} of its meeting place.
  */
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 @ConditionalOnProperty(name = "elastickv.enabled", matchIfMissing = true)
@@ -129,6 +133,12 @@ public final class ElastickvAutoConfiguration {
     @Lazy(false)
     LocalCacheWarning elastickvLocalCacheWarning(ConfigurableListableBeanFactory beans, Environment environment) {
         return new LocalCacheWarning(beans, environment);
+    }
+
+    @Bean
+    @Lazy(false)
+    StopListener elastickvStopListener(ConfigurableApplicationContext context) {
+        return new StopListener(context);
     }
 
     @Bean

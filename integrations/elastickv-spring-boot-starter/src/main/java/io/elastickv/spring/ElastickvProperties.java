@@ -32,8 +32,8 @@ import org.springframework.util.unit.DataSize;
  *     bypass PgBouncer. Unless the URL names a user, the user and the password of spring.datasource apply.
  * @param clusterName Name that distinguishes the clusters that meet in one database. Default: default.
  * @param backup Settings of the older states in the meeting place.
- * @param waitForMeetingPlace When a write is acknowledged only after it is stored in the meeting place. With
- *     when-alone, which is recommended, the loss of one machine or zone loses nothing. Default: never.
+ * @param waitForMeetingPlace When a write is acknowledged only after it is stored in the meeting place. With always,
+ *     which is recommended, even the loss of all instances loses nothing. Default: never.
  * @param acceptLossAutomatically Whether disposable nodes continue from the best remaining copy after the loss of a
  *     majority, without an operator. Acknowledged writes may then be lost.
  * @param handOverTimeout Maximum time for which a stopping disposable node hands over its data. Default: 25s.

@@ -34,7 +34,8 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLauncher.class);
     private static final String DEVELOPMENT_NAME = "dev";
     private static final String HOW_TO_FORM_A_CLUSTER = "To form a cluster, set elastickv.disposable,"
-            + " elastickv.meeting-place and elastickv.generate-shared-secret."
+            + " elastickv.meeting-place and elastickv.generate-shared-secret,"
+            + " with elastickv.wait-for-meeting-place=always and elastickv.backup.retention=1d."
             + " On instances that keep their disks, set elastickv.name,"
             + " elastickv.data-directory, elastickv.host and elastickv.seeds instead.";
 
@@ -43,6 +44,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private final List<ElastickvCustomizer> customizers;
     private final MeetingPlaces meetingPlaces;
     private final boolean training = isTrainingRun();
+    private volatile @Nullable Runnable preparer;
     private @Nullable Runnable closer;
     private @Nullable Path temporaryDirectory;
 
@@ -208,12 +210,14 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
 
     private synchronized ElastickvNode own(Elastickv builder) {
         ElastickvNode node = builder.start();
+        preparer = () -> node.prepareToStop(Duration.ZERO);
         closer = node::close;
         return node;
     }
 
     private synchronized ElastickvNode share(Elastickv builder) {
         SharedNode shared = SharedNode.acquire(properties.identity(), builder);
+        preparer = shared::prepareToStop;
         closer = shared::release;
         return shared.node();
     }
@@ -237,6 +241,14 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
                     "Cannot write to " + parent + ". Set elastickv.name and elastickv.data-directory.", e);
         }
         return parent.resolve(DEVELOPMENT_NAME);
+    }
+
+    /** Begins to make the node's data safe, if the node ends with this context. */
+    void prepareToStop() {
+        Runnable task = preparer;
+        if (task != null) {
+            task.run();
+        }
     }
 
     /** Cleans up after a training run, in which Spring halts the JVM without destroying any bean. */

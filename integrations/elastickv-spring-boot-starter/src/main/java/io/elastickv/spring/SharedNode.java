@@ -1,10 +1,11 @@
 package io.elastickv.spring;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,8 +26,8 @@ final class SharedNode {
     private final Object identity;
     private final ElastickvNode node;
 
-    @GuardedBy("SharedNode.class")
-    private int users = 1;
+    /** Readable without the class's lock, which another context holds while its own node starts or closes. */
+    private final AtomicInteger users = new AtomicInteger(1);
 
     private SharedNode(Object identity, ElastickvNode node) {
         this.identity = identity;
@@ -63,7 +64,7 @@ final class SharedNode {
                     "Another application context in this JVM already runs the node {}. Both contexts share the node,"
                             + " its data and the first context's node settings.",
                     running.node.name());
-            running.users++;
+            running.users.incrementAndGet();
             return running;
         }
     }
@@ -72,9 +73,16 @@ final class SharedNode {
         return node;
     }
 
+    /** Prepares the node for its stop, unless another context uses the node too. */
+    void prepareToStop() {
+        if (users.get() == 1) {
+            node.prepareToStop(Duration.ZERO);
+        }
+    }
+
     void release() {
         synchronized (SharedNode.class) {
-            if (--users == 0) {
+            if (users.decrementAndGet() == 0) {
                 RUNNING.remove(this);
                 node.close();
             }
