@@ -53,8 +53,10 @@ spec:
             # Only pods that can read the meeting place may connect. Before you add this variable to a running cluster,
             # read docs/operations/security.md.
             - {name: ELASTICKV_GENERATESHAREDSECRET, value: "true"}
-            # The loss of a machine or a zone then loses no write. "always" also covers all machines at once.
-            - {name: ELASTICKV_WAITFORMEETINGPLACE, value: when-alone}
+            # Even the loss of all pods then loses no write. "when-alone" is faster, but covers fewer failures.
+            - {name: ELASTICKV_WAITFORMEETINGPLACE, value: always}
+            # Any second of the last day can be exported.
+            - {name: ELASTICKV_BACKUP_RETENTION, value: 1d}
             - name: ELASTICKV_MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - name: ELASTICKV_ZONE # Pods get this label from Kubernetes 1.35 on. Without it, the node has no zone.

@@ -61,13 +61,15 @@ import org.slf4j.LoggerFactory;
  * node.awaitReady(Duration.ofSeconds(30));
  * }</pre>
  *
- * <p>Instances without volumes, such as those of a Kubernetes Deployment, need only three settings:
+ * <p>Instances without volumes, such as those of a Kubernetes Deployment, need these settings:
  *
  * <pre>{@code
  * ElastickvNode node = Elastickv.builder()
  *         .disposable()
  *         .meetingPlace(MeetingPlace.jdbc(dataSource))
  *         .generateSharedSecret()
+ *         .waitForMeetingPlace(MeetingPlaceWait.ALWAYS)
+ *         .retention(Duration.ofDays(1))
  *         .start();
  * }</pre>
  *
@@ -390,7 +392,8 @@ public final class Elastickv {
      * Names the machine that runs this node. Nodes on one machine fail together, so the cluster spreads each shard's
      * voters over the machines, and {@link MeetingPlaceWait#WHEN_ALONE} counts machines. The default is the kernel's
      * boot ID, which all containers on a Linux machine share. On other systems, the default is the host of the node's
-     * address. Name the machine if each container has its own kernel.
+     * address. Containers with a mounted boot ID, as in LXC and systemd-nspawn, count as one machine. Name the machine
+     * in such containers, and if each container has its own kernel.
      *
      * @param name up to 255 characters, such as the name of a Kubernetes node; empty for the default
      * @return this builder
@@ -491,8 +494,8 @@ public final class Elastickv {
 
     /**
      * Sets when a write is acknowledged only after it is stored in the {@linkplain #meetingPlace meeting place}. The
-     * default is {@link MeetingPlaceWait#NEVER}, and {@link MeetingPlaceWait#WHEN_ALONE} is recommended. Give all
-     * instances the same value. Waiting requires {@link Durability#FSYNC}.
+     * default is {@link MeetingPlaceWait#NEVER}, and {@link MeetingPlaceWait#ALWAYS} is recommended. Give all instances
+     * the same value. Waiting requires {@link Durability#FSYNC}.
      *
      * <p>While writes wait, an outage of the meeting place makes writes fail at their timeout. On
      * {@linkplain #disposable disposable} nodes, reads fail too after 5 seconds, because another instance may then take
@@ -548,7 +551,8 @@ public final class Elastickv {
 
     /**
      * Sets whether a shutdown hook closes the node when the JVM ends, for example on SIGTERM. The default is true for a
-     * {@linkplain #disposable disposable} node, and false otherwise. Pass false if a framework closes the node.
+     * {@linkplain #disposable disposable} node, and false otherwise. Pass false if a framework closes the node, and
+     * call {@link ElastickvNode#prepareToStop} when the stop begins.
      *
      * @param close whether to register the hook
      * @return this builder
