@@ -9,28 +9,27 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.StorageEngine;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Tests when the starter prepares a disposable node for its stop. */
 @Timeout(180)
-@ExtendWith(OutputCaptureExtension.class)
 class StopIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Bytes KEY = Bytes.utf8("key");
-    private static final String PREPARED = "is about to stop";
+
+    private final List<String> calls = new CopyOnWriteArrayList<>();
 
     @TempDir
     Path directory;
@@ -80,32 +79,40 @@ class StopIT {
     }
 
     @Test
-    void onlyTheCloseOfItsOwnContextPreparesTheNode(CapturedOutput log) {
-        application().run(context -> {
-            GenericApplicationContext child = new GenericApplicationContext(context.getSourceApplicationContext());
-            child.refresh();
-            child.close();
-            context.stop();
-            context.start();
+    void onlyTheCloseOfItsOwnContextPreparesTheNode() {
+        try (ElastickvNode node = startNode()) {
+            application().withBean(ElastickvNode.class, () -> observed(node)).run(context -> {
+                GenericApplicationContext child = new GenericApplicationContext(context.getSourceApplicationContext());
+                child.refresh();
+                child.close();
+                context.stop();
+                context.start();
 
-            assertThat(log).doesNotContain(PREPARED);
-        });
-        assertThat(log).contains(PREPARED);
+                assertThat(calls).doesNotContain("prepareToStop");
+            });
+            assertThat(calls).containsSubsequence("prepareToStop", "close");
+        }
     }
 
     @Test
-    void theApplicationsOwnNodeIsPreparedOnlyIfSpringClosesIt(CapturedOutput log) {
+    void aNodeThatOutlivesTheContextIsNotPrepared() {
         try (ElastickvNode node = startNode()) {
             application()
-                    .withBean(ElastickvNode.class, () -> node, bean -> bean.setDestroyMethodName(""))
+                    .withBean(ElastickvNode.class, () -> observed(node), bean -> bean.setDestroyMethodName(""))
                     .run(context -> assertThat(context).hasNotFailed());
-            assertThat(log).doesNotContain(PREPARED);
 
-            application()
-                    .withBean(ElastickvNode.class, () -> node)
-                    .run(context -> assertThat(context).hasNotFailed());
-            assertThat(log).contains(PREPARED);
+            assertThat(calls).isNotEmpty().doesNotContain("prepareToStop", "close");
         }
+    }
+
+    private ElastickvNode observed(ElastickvNode node) {
+        return (ElastickvNode) Proxy.newProxyInstance(
+                ElastickvNode.class.getClassLoader(),
+                new Class<?>[] {ElastickvNode.class},
+                (proxy, method, arguments) -> {
+                    calls.add(method.getName());
+                    return method.invoke(node, arguments);
+                });
     }
 
     private static List<String> members(ElastickvNode node) {
