@@ -36,6 +36,11 @@ public final class ServiceGate {
         }
     }
 
+    /** Returns whether a disposable node has yet to finish its start. */
+    public boolean isStarting() {
+        return startupWait != null;
+    }
+
     /** Closes the gate. */
     public void close() {
         closed = true;
