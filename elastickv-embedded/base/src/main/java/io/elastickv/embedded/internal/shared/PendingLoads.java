@@ -60,6 +60,11 @@ public final class PendingLoads<K> {
         this.markers = node.map(prefix + digest, Codecs.utf8(), Codecs.bytes());
     }
 
+    /** Returns the name of the map that holds the markers. */
+    public String mapName() {
+        return markers.name();
+    }
+
     /** Returns the store key of an entry's marker. Both are in the same slot, so one atomic batch can change both. */
     public Bytes markerOf(K key) {
         return markers.storeKey(SlotTags.companionOf(entries.storeKey(key)));

@@ -26,6 +26,7 @@ import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.FenceDeadlines;
 import io.elastickv.embedded.internal.routing.FullNodes;
 import io.elastickv.embedded.internal.routing.LeasedReads;
+import io.elastickv.embedded.internal.routing.OutageDetector;
 import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Scheduler;
@@ -130,6 +131,21 @@ public final class Store {
     /** Returns a store for restoring a backup while {@link Router#hold} makes all other callers wait. */
     public Store evenIfHeld() {
         return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfHeld(), false);
+    }
+
+    /** Returns a store whose calls do or do not fail at once while their shard is known to be unavailable. */
+    public Store failingFast(boolean fast) {
+        return fast == failsFast()
+                ? this
+                : new Store(router, callbacks, timeoutNanos, acrossSlots, requests.failingFast(fast), awaitsStartup);
+    }
+
+    public boolean failsFast() {
+        return requests.failsFast();
+    }
+
+    public OutageDetector outages() {
+        return router.outages();
     }
 
     public FenceDeadlines fenceDeadlines() {
@@ -391,10 +407,17 @@ public final class Store {
 
             @Override
             public void failure(ElastickvException failure) {
-                router.outcomes().failures.add(failure, nowNanos, nanoTime());
+                failed(failure, nowNanos);
                 completion.failure(failure);
             }
         });
+    }
+
+    private void failed(ElastickvException failure, long startNanos) {
+        router.outcomes().failures.add(failure, startNanos, nanoTime());
+        if (failsFast() && failure instanceof UnavailableException) {
+            router.outages().callFailed();
+        }
     }
 
     private void awaitStartup() {
@@ -421,7 +444,7 @@ public final class Store {
 
             @Override
             public void failure(ElastickvException failure) {
-                router.outcomes().failures.add(failure, nowNanos, nanoTime());
+                failed(failure, nowNanos);
                 callback(() -> future.completeExceptionally(failure));
             }
         });

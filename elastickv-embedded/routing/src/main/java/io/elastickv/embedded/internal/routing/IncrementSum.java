@@ -84,6 +84,7 @@ final class IncrementSum implements Completion<CommandResult> {
         for (; count < Math.min(MAX_PARTS, increments.size()); count++) {
             Write next = increments.get(count);
             if (next.patient != first.patient
+                    || next.failsFast != first.failsFast
                     || Math.abs(next.deadlineNanos - first.deadlineNanos) > Increments.spareNanos(next)) {
                 break;
             }
@@ -102,6 +103,7 @@ final class IncrementSum implements Completion<CommandResult> {
         Write write = new Write(urgent.slot, command(), urgent.startNanos, urgent.deadlineNanos, this);
         write.callStartNanos = urgent.callStartNanos;
         write.patient = urgent.patient;
+        write.failsFast = urgent.failsFast;
         write.expectsPromptAnswer = true;
         write.observers = observers;
         write.leadersQueue = urgent.leadersQueue;

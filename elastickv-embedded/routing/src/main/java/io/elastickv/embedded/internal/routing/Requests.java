@@ -33,6 +33,7 @@ public final class Requests {
     private final boolean patient;
     private final boolean evenIfFull;
     private final boolean evenIfHeld;
+    private final boolean failsFast;
     private final long callStartNanos;
     private final @Nullable CallWait wait;
 
@@ -42,7 +43,7 @@ public final class Requests {
      * @param patient whether the requests wait for admission capacity instead of being rejected
      */
     public Requests(Router router, boolean patient) {
-        this(router, patient, false, false, NEW_CALL, null);
+        this(router, patient, false, false, false, NEW_CALL, null);
     }
 
     private Requests(
@@ -50,35 +51,49 @@ public final class Requests {
             boolean patient,
             boolean evenIfFull,
             boolean evenIfHeld,
+            boolean failsFast,
             long callStartNanos,
             @Nullable CallWait wait) {
         this.router = router;
         this.patient = patient;
         this.evenIfFull = evenIfFull;
         this.evenIfHeld = evenIfHeld;
+        this.failsFast = failsFast;
         this.callStartNanos = callStartNanos;
         this.wait = wait;
     }
 
     /** Returns an instance that also sends writes to shards that have a replica on a node whose memory is full. */
     public Requests evenIfFull() {
-        return new Requests(router, patient, true, evenIfHeld, callStartNanos, wait);
+        return new Requests(router, patient, true, evenIfHeld, failsFast, callStartNanos, wait);
     }
 
     /** Returns an instance whose requests pass {@link Router#hold}. The router must already be open. */
     public Requests evenIfHeld() {
-        return new Requests(router, patient, evenIfFull, true, callStartNanos, wait);
+        return new Requests(router, patient, evenIfFull, true, failsFast, callStartNanos, wait);
     }
 
     /** Returns an instance whose requests wait for admission capacity, and are refused if a node is full. */
     public Requests patient() {
-        return new Requests(router, true, false, evenIfHeld, callStartNanos, wait);
+        return new Requests(router, true, false, evenIfHeld, failsFast, callStartNanos, wait);
+    }
+
+    /** Returns an instance whose requests do or do not fail at once during an outage. See {@link OutageDetector}. */
+    public Requests failingFast(boolean fast) {
+        if (fast) {
+            router.outages().start();
+        }
+        return new Requests(router, patient, evenIfFull, evenIfHeld, fast, callStartNanos, wait);
+    }
+
+    public boolean failsFast() {
+        return failsFast;
     }
 
     /** Returns an instance for the later steps of a call. A start that this instance already knows is kept. */
     public Requests continuing(long startNanos) {
         return callStartNanos == NEW_CALL
-                ? new Requests(router, patient, evenIfFull, evenIfHeld, startNanos, CallWait.current())
+                ? new Requests(router, patient, evenIfFull, evenIfHeld, failsFast, startNanos, CallWait.current())
                 : this;
     }
 
@@ -86,13 +101,17 @@ public final class Requests {
     public Requests forNewCalls() {
         return callStartNanos == NEW_CALL
                 ? this
-                : new Requests(router, patient, evenIfFull, evenIfHeld, NEW_CALL, null);
+                : new Requests(router, patient, evenIfFull, evenIfHeld, failsFast, NEW_CALL, null);
     }
 
     /** See {@link Router#whenOpen}. */
     public void whenOpen(long deadlineNanos, Completion<?> completion, Runnable start) {
         if (evenIfHeld) {
             start.run();
+        } else if (failsFast
+                && (router.table() == null || router.isHeld())
+                && router.outages().any()) {
+            completion.failure(router.outages().refusal());
         } else {
             router.whenOpen(deadlineNanos, completion, start);
         }
@@ -100,7 +119,11 @@ public final class Requests {
 
     /** See {@link Router#whenActive}. */
     public void whenActive(ClusterFeature feature, long deadlineNanos, Completion<?> completion, Runnable start) {
-        router.whenActive(feature, deadlineNanos, completion, start);
+        if (failsFast && !router.isActive(feature) && router.outages().any()) {
+            completion.failure(router.outages().refusal());
+        } else {
+            router.whenActive(feature, deadlineNanos, completion, start);
+        }
     }
 
     /** See {@link Router#openTable}. */
@@ -317,7 +340,21 @@ public final class Requests {
             operation.observers = List.of(wait);
         }
         operation.leadersQueue = router.isActive(ClusterFeature.WAIT_QUEUES);
-        router.submit(client, operation, bytes);
+        operation.failsFast = failsFast && mayFailFast(operation, bytes);
+        if (client != null
+                && operation.failsFast
+                && operation.isStoppedBy(client.route().outage())) {
+            operation.fail(client.outageRefusal());
+        } else {
+            router.submit(client, operation, bytes);
+        }
+    }
+
+    /** Stale reads need no majority. Long polls and the commands that finish earlier work have no waiting caller. */
+    private static boolean mayFailFast(ShardOperation operation, int bytes) {
+        return operation instanceof ShardOperation.Read read
+                ? read.maxStalenessNanos == 0 && read.query.execution() != Execution.LONG_POLL
+                : bytes != Router.ALWAYS_ADMITTED || operation.isNewWork();
     }
 
     static long stalenessNanos(ReadConsistency consistency) {

@@ -67,6 +67,7 @@ public final class Router implements Routes {
 
     private final RouterServer server;
     private final SlowCalls slowCalls;
+    private final OutageDetector outages;
     private final List<Consumer<RouteTable>> listeners = new CopyOnWriteArrayList<>();
 
     // The next four fields are guarded by the lock.
@@ -120,6 +121,7 @@ public final class Router implements Routes {
         this.scheduler = scheduler;
         this.outcomes = new CallOutcomes(scheduler::nanoTime);
         this.admission = new Admission(maxOperations, maxBytes);
+        this.outages = new OutageDetector(self, this);
         this.server = new RouterServer(self, this, rpc, MemoryLimits.HERE.forwardedBytes());
     }
 
@@ -535,6 +537,10 @@ public final class Router implements Routes {
 
     public FullNodes fullNodes() {
         return fullNodes;
+    }
+
+    public OutageDetector outages() {
+        return outages;
     }
 
     public CallOutcomes outcomes() {

@@ -131,6 +131,17 @@ public final class ShardClient implements EventLoop.Ticker {
         return window.refuses(operation) ? failures.backlogTooLong() : null;
     }
 
+    /** Returns the exception for a new call that an outage stops. May be called from any thread. */
+    UnavailableException outageRefusal() {
+        return new UnavailableException(failures.where() + ": " + outageReason());
+    }
+
+    private String outageReason() {
+        String cause = routes.obstacle().orElse(route.trouble());
+        return "the shard has not answered for several seconds, so the call has failed without waiting for its timeout"
+                + (cause == null ? "" : "; " + cause);
+    }
+
     /** Starts an operation, or continues an operation from another shard. Must be called on the event loop. */
     public void take(ShardOperation operation) {
         loop.assertInLoop();
@@ -159,6 +170,8 @@ public final class ShardClient implements EventLoop.Ticker {
             operation.fail(new UnavailableException(failures.where() + ": the shard has been removed"));
         } else if (operation.patient && shedding != null) {
             shed(operation, shedding);
+        } else if (operation.isStoppedBy(route.outage())) {
+            shed(operation, outageReason());
         } else {
             window.offer(operation);
         }
@@ -177,6 +190,16 @@ public final class ShardClient implements EventLoop.Ticker {
         for (ShardOperation operation : pending.all()) {
             if (reason != null && operation.patient && !operation.done && operation.holder == this) {
                 shed(operation, reason);
+            }
+        }
+    }
+
+    /** Fails the operations that do not wait for the end of the shard's outage. Must be called on the event loop. */
+    void failStoppedCalls() {
+        loop.assertInLoop();
+        for (ShardOperation operation : pending.all()) {
+            if (operation.isStoppedBy(route.outage()) && !operation.done && operation.holder == this) {
+                shed(operation, outageReason());
             }
         }
     }
@@ -257,10 +280,9 @@ public final class ShardClient implements EventLoop.Ticker {
     /** Records that the shard has served an attempt, which lifts the limit on retries. */
     void served(ShardOperation operation) {
         budgetOf(operation).served(loop.nowNanos());
-        if (operation instanceof ShardOperation.Write) {
-            route.writes.answered(loop.nowNanos());
-        } else if (operation.awaited != null) {
-            route.reads.answered(loop.nowNanos());
+        boolean write = operation instanceof ShardOperation.Write;
+        if (write || operation.awaited != null) {
+            route.answered(write, loop.nowNanos());
         }
     }
 
@@ -446,8 +468,8 @@ public final class ShardClient implements EventLoop.Ticker {
                 readRetries.served(loop.nowNanos());
                 writeRetries.served(loop.nowNanos());
                 // The silence of the former leader says nothing about the new leader.
-                route.reads.answered(loop.nowNanos());
-                route.writes.answered(loop.nowNanos());
+                route.answered(false, loop.nowNanos());
+                route.answered(true, loop.nowNanos());
             }
         });
     }

@@ -84,6 +84,8 @@ abstract class ShardOperation {
     int admittedBytes = -1;
     /** Whether the operation waits for admission capacity until its deadline instead of being rejected. */
     boolean patient;
+    /** Whether the operation fails at once during a known outage of its shard, instead of waiting for its deadline. */
+    boolean failsFast;
     /** Whether the last refusal was for overload. */
     boolean overloaded;
     /** The reason why the last attempt failed, for the final error message, or an empty string. */
@@ -122,6 +124,11 @@ abstract class ShardOperation {
     final boolean isNewWork() {
         return admittedBytes >= 0
                 || (this instanceof Write write && write.reservedBytes > 0 && !write.endsTransaction());
+    }
+
+    /** Returns whether this operation should fail instead of waiting for the end of the given outage. */
+    final boolean isStoppedBy(Outage outage) {
+        return failsFast && outage.stops(this instanceof Write);
     }
 
     /** Returns whether the call has already invested time, which a rejection of this operation would waste. */

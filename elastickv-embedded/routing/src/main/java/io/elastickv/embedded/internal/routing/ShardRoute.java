@@ -36,6 +36,7 @@ public final class ShardRoute {
 
     private volatile Leader leader = new Leader(0, null);
     private volatile @Nullable String trouble;
+    private volatile Outage outage = Outage.NONE;
 
     /**
      * Creates the route of a shard whose leader is not known yet.
@@ -141,6 +142,27 @@ public final class ShardRoute {
     /** Sets the reason why the shard cannot elect a leader. Null clears the reason. */
     public void trouble(@Nullable String reason) {
         trouble = reason;
+    }
+
+    /** Returns what the shard is known not to serve. */
+    public Outage outage() {
+        return outage;
+    }
+
+    /** Sets the outage. Called by {@link OutageDetector}. */
+    void outage(Outage found) {
+        outage = found;
+    }
+
+    /** Records an answer to a write or to a linearizable read, and ends an outage that the answer disproves. */
+    void answered(boolean write, long nowNanos) {
+        if (outage.stops(write)) {
+            reads.answered(nowNanos);
+            writes.answered(nowNanos);
+            outage = Outage.NONE;
+        } else {
+            (write ? writes : reads).answered(nowNanos);
+        }
     }
 
     /** Returns the node that is believed to be the leader, or null if no leader is known. */

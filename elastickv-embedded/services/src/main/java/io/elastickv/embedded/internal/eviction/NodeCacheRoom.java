@@ -108,6 +108,10 @@ public final class NodeCacheRoom implements CacheRoom {
         if (room.isDone()) {
             return room;
         }
+        if (store.outages().any()) {
+            // The eviction may need the unavailable shard, and catches up later.
+            return CompletableFuture.completedFuture(false);
+        }
         JdkTimer.start(); // Unlike the node's timers, the JDK's timer also fires after the node has closed.
         return room.copy().completeOnTimeout(false, WriteCredit.MAX_WAIT_NANOS, TimeUnit.NANOSECONDS);
     }

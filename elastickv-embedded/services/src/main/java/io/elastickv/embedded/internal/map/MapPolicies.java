@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.map;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
@@ -139,6 +140,9 @@ public final class MapPolicies {
     <T> CompletableFuture<T> whenKnown(Store by, Bytes at, int valueBytes, Supplier<Call<T>> call) {
         if (gate.isFree()) {
             return by.future(call.get());
+        }
+        if (by.failsFast() && by.outages().of(KeySlot.of(at)).stops(true)) {
+            return CompletableFuture.failedFuture(by.outages().refusal(KeySlot.of(at)));
         }
         // The read ends before the call's deadline, so that the caller learns why the read has failed.
         return by.future(gate.<T>whenOpen(

@@ -87,6 +87,11 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
         return store;
     }
 
+    /** Returns a view whose calls fail at once while their shard is known to be unavailable. */
+    public StoreMap<K, V> failingFast() {
+        return new StoreMap<>(store.failingFast(true), services, format, expiry, bound);
+    }
+
     public MapFormat<K, V> format() {
         return format;
     }
@@ -241,6 +246,10 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
         CompletableFuture<Boolean> room = services.bounds().written(limit, entries);
         if (room.isDone()) {
             return room;
+        }
+        if (by.failsFast() && by.outages().any()) {
+            // The eviction may need the unavailable shard, and catches up later.
+            return CompletableFuture.completedFuture(false);
         }
         CompletableFuture<Boolean> over = new CompletableFuture<>();
         Runnable cancel = by.after((deadlineNanos - by.nanoTime()) / 2, () -> over.complete(false));

@@ -10,6 +10,7 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
+import io.elastickv.embedded.internal.shared.NearHits;
 import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +23,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link NearCache} that loads entries from a map, and invalidates an entry when a watch reports a change. */
-final class WatchedCache<K, V> implements NearCache<K, V> {
+final class WatchedCache<K, V> implements NearCache<K, V>, NearHits<K, V> {
     private final StoreMap<K, V> map;
     private final NearEntries<V> entries;
     private final boolean cachesAbsentKeys;
@@ -89,6 +90,16 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
             Optional<V> cached = find(key);
             return cached != null ? CompletableFuture.completedFuture(cached) : loadAsync(key);
         });
+    }
+
+    @Override
+    public Optional<V> peek(K key) {
+        Optional<V> cached = resetting || ended ? null : entries.find(map.storeKey(key));
+        if (cached == null) {
+            return Optional.empty();
+        }
+        hits.increment();
+        return cached;
     }
 
     /** Returns the cached value, or null if the key must be loaded. Counts the hit or the miss. */

@@ -100,7 +100,8 @@ final class CallBatch {
             List<QueuedCall<?>> expected,
             int maxCalls) {
         this.executor = executor;
-        this.store = executor.store;
+        this.store = executor.store.failingFast(
+                expected.get(0).failsFast && expected.stream().allMatch(call -> call.failsFast));
         this.contended = executor.contended;
         this.queue = queue;
         this.history = history;
@@ -234,6 +235,7 @@ final class CallBatch {
      *
      * <ul>
      *   <li>The batch has already fetched the call's keys.
+     *   <li>The batch does not fail at once in an outage, unless the call does so too.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
      *   <li>The call must not return outdated values. A call that was already waiting when the batch started is safe,
      *       because the batch fetched its values after the call arrived. A later call is safe only if the batch is
@@ -243,6 +245,7 @@ final class CallBatch {
     private boolean isPreparedFor(QueuedCall<?> call) {
         return (call.arrival <= expected.get(expected.size() - 1).arrival || attempt.validatesAllReads())
                 && call.deadlineNanos - deadlineNanos <= call.timeoutNanos / 10
+                && (call.failsFast || !store.failsFast())
                 && declaredKeys.containsAll(call.keys);
     }
 

@@ -52,6 +52,9 @@ final class QueuedCall<T extends @Nullable Object> {
      */
     final boolean blocking;
 
+    /** Whether the call fails at once during a known outage. */
+    final boolean failsFast;
+
     /** The keys that the caller has declared, which determine the limits of the call. */
     private final List<Bytes> keysOfCaller;
 
@@ -114,6 +117,7 @@ final class QueuedCall<T extends @Nullable Object> {
         this.body = body;
         this.executor = executor;
         this.blocking = blocking;
+        this.failsFast = store.failsFast();
         this.deadlineNanos = store.deadlineNanos();
         this.timeoutNanos = store.timeout().toNanos();
         this.measurement = store.slowCalls()

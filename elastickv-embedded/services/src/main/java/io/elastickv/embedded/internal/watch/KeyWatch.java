@@ -49,7 +49,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     /** @param store provides the timeout of the blocking methods */
     public KeyWatch(ChangePolls polls, Store store, Bytes key, boolean exact, Decoder<K, V> decoder) {
         this.polls = polls;
-        this.store = store;
+        this.store = store.failingFast(false);
         this.keys = new KeySelector(key.isEmpty() && !exact ? new byte[0] : ApiMapping.checkKey(key), exact);
         this.decoder = decoder;
         this.options = new Options<>(null, polls.listeners(), KeyWatch::failOnUnreadable, null);

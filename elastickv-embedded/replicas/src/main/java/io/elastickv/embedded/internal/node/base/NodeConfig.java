@@ -188,12 +188,23 @@ public record NodeConfig(
      * @param maxOperations the maximum number of in-flight operations from this node's callers
      * @param maxOperationBytes the maximum number of bytes that the in-flight operations may hold
      * @param callbackExecutor completes futures and calls listeners; null to use the node's own threads
+     * @param failFast whether the calls of the store and the maps fail at once during a known outage
      */
     public record Calls(
             Duration requestTimeout,
             int maxOperations,
             long maxOperationBytes,
-            @Nullable Executor callbackExecutor) {}
+            @Nullable Executor callbackExecutor,
+            boolean failFast) {
+
+        public Calls(
+                Duration requestTimeout,
+                int maxOperations,
+                long maxOperationBytes,
+                @Nullable Executor callbackExecutor) {
+            this(requestTimeout, maxOperations, maxOperationBytes, callbackExecutor, false);
+        }
+    }
 
     /**
      * The settings for placing replicas on nodes.
