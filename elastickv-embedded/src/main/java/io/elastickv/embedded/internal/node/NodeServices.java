@@ -99,6 +99,7 @@ public final class NodeServices {
     final NodeEviction eviction;
     final EvictionPeers peers;
     final CacheRoom cacheRoom;
+    final Store applicationStore;
     private final LocalCaches caches;
     private final PolicyUpdates policyUpdates;
     private final PolicyLookup policyLookup;
@@ -135,6 +136,7 @@ public final class NodeServices {
                 new Transactions(plain, coordinators, application.transactions(), application.bodies());
         CallExecutor executor = transactions.executor();
         this.store = plain.with(transactions);
+        this.applicationStore = store.failingFast(config.calls().failFast());
         Executor threads = callbacks.own();
         Store background = store.completingOn(threads);
         this.backups = new BackupService(new BackupService.Node(
@@ -257,12 +259,13 @@ public final class NodeServices {
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
         MapFormat<K, V> format = new MapFormat<>(name, keys, values);
         policyLookup.opened(name);
-        return new StoreMap<>(store, maps, format);
+        return new StoreMap<>(applicationStore, maps, format);
     }
 
     <P, S, V> PartitionedMap<P, S, V> partitionedMap(
             String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
-        PartitionedMap<P, S, V> map = StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
+        PartitionedMap<P, S, V> map =
+                StorePartitionedMap.create(applicationStore, maps, name, partitionKeys, sortKeys, values);
         policyLookup.opened(name);
         return map;
     }
