@@ -99,6 +99,7 @@ public final class Elastickv {
     private Duration requestTimeout = Duration.ofSeconds(5);
     private Duration electionTimeout = Duration.ofSeconds(1);
     private boolean leaseReads;
+    private boolean failFast;
     private final Map<String, MapPolicy> mapPolicies = new TreeMap<>();
     private Function<String, Optional<MapPolicy>> mapPolicyLookup = map -> Optional.empty();
     private int eventLoops = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
@@ -708,6 +709,18 @@ public final class Elastickv {
     }
 
     /**
+     * Makes the calls of the store, the maps and the counters fail at once while their shard is known to be
+     * unavailable, instead of waiting for their timeout. A shard counts as unavailable when it has not answered for
+     * four seconds, or for four election timeouts if that is longer. Caches and sessions always behave in this way.
+     *
+     * @return this builder
+     */
+    public Elastickv failFast() {
+        this.failFast = true;
+        return this;
+    }
+
+    /**
      * Sets the minimum time that a shard's followers wait for a message from the leader before starting an election.
      * The default is 1 second. If the leader's process exits, the followers notice the exit without waiting for this
      * timeout. A timeout that is shorter than the longest JVM pause causes unnecessary elections.
@@ -1098,7 +1111,8 @@ public final class Elastickv {
                         requestTimeout,
                         maxPendingOperations,
                         MemoryLimits.pendingBytes(nodeName, maxPendingBytes),
-                        callbackExecutor),
+                        callbackExecutor,
+                        failFast),
                 new NodeConfig.Placement(
                         zone,
                         SettingChecks.machine(

@@ -69,6 +69,8 @@ import org.springframework.util.unit.DataSize;
  * @param durability How durable a write must be before it is acknowledged. Default: fsync.
  * @param storage Where values are kept; disk needs elastickv-rocksdb. Default: off-heap if the JVM allows it.
  * @param requestTimeout Maximum duration of an operation. Default: 5s.
+ * @param failFast Whether calls of the store and the maps fail at once while their shard is known to be unavailable.
+ *     Caches and sessions always do.
  * @param electionTimeout Time without a message from the leader after which an election starts. Default: 1s.
  * @param leaseReads Whether replicas answer reads under a lease, without a message. Assumes that clock rates differ by
  *     at most 10 %.
@@ -123,6 +125,7 @@ record ElastickvProperties(
         @Nullable Durability durability,
         @Nullable StorageEngine storage,
         @Nullable Duration requestTimeout,
+        boolean failFast,
         @Nullable Duration electionTimeout,
         boolean leaseReads,
         @Nullable Duration replaceDeadNodesAfter,
@@ -256,6 +259,9 @@ record ElastickvProperties(
         Optional.ofNullable(storage).ifPresent(builder::storage);
         Optional.ofNullable(requestTimeout).ifPresent(builder::requestTimeout);
         Optional.ofNullable(electionTimeout).ifPresent(builder::electionTimeout);
+        if (failFast) {
+            builder.failFast();
+        }
         if (leaseReads) {
             builder.leaseReads();
         }
