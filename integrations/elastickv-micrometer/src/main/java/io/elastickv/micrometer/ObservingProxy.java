@@ -30,6 +30,7 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.Watch;
 import io.elastickv.api.internal.CallSpans;
 import io.elastickv.api.internal.IndexLookup;
+import io.elastickv.embedded.internal.shared.FailFast;
 import io.elastickv.embedded.internal.shared.PageReads;
 import io.elastickv.embedded.internal.shared.Wrapper;
 import io.micrometer.observation.ObservationRegistry;
@@ -129,7 +130,7 @@ record ObservingProxy(
         Class<?>[] interfaces = handler.target instanceof IndexLookup
                 ? new Class<?>[] {type, Wrapper.class, IndexLookup.class}
                 : type == ElastickvNode.class
-                        ? new Class<?>[] {type, Wrapper.class, CallSpans.Provider.class}
+                        ? new Class<?>[] {type, Wrapper.class, CallSpans.Provider.class, FailFast.class}
                         : new Class<?>[] {type, Wrapper.class};
         return type.cast(Proxy.newProxyInstance(Wrapper.class.getClassLoader(), interfaces, handler));
     }
@@ -143,6 +144,9 @@ record ObservingProxy(
         }
         if (declaring == CallSpans.Provider.class) {
             return new AdapterSpans(registry, tags, (String) arguments[0], (String) arguments[1]);
+        }
+        if (declaring == FailFast.class) {
+            return view(ElastickvNode.class, FailFast.viewOf((ElastickvNode) target), prefix);
         }
         if (declaring == Object.class) {
             return method.getName().equals("equals")
