@@ -46,6 +46,7 @@ record CacheRegionStorage<K, V>(ElastickvNode node, EntryStore<K, V> store, Oper
 
     @Override
     public @Nullable Bytes peek(Bytes key) {
+        store.failures.prepare(store.map.storeKey(key));
         return valueOf(Calls.get(() -> store.map.getVersioned(key)).orElse(null));
     }
 

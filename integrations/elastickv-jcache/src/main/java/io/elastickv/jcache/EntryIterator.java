@@ -3,6 +3,7 @@ package io.elastickv.jcache;
 import io.elastickv.api.Bytes;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.stream.StreamSupport;
 import javax.cache.Cache;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,9 @@ final class EntryIterator<K, V> implements Iterator<Cache.Entry<K, V>> {
         this.cache = cache;
         this.store = store;
         this.operations = operations;
-        this.stored = Calls.get(() -> store.map.entries().iterator());
+        this.stored = Calls.get(() -> StreamSupport.stream(store.map.entries().spliterator(), false)
+                .filter(entry -> !store.failures.stale.contains(store.map.storeKey(entry.getKey()), entry.getValue()))
+                .iterator());
     }
 
     @Override

@@ -35,9 +35,12 @@ final class EntryStore<K, V> {
     private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(Calls.PATIENCE_SECONDS);
     private static final java.time.Duration PROBE_TIMEOUT = java.time.Duration.ofSeconds(1);
 
+    private static final java.time.Duration CLOSE_WAIT = java.time.Duration.ofSeconds(10);
+
     final DistributedMap<Bytes, Bytes> map;
     final long origin = new SecureRandom().nextLong();
     final PendingLoads<Bytes> loads;
+    final FailedChanges failures;
     private final ElastickvNode node;
     private final Class<K> keyType;
     private final Class<V> valueType;
@@ -54,6 +57,7 @@ final class EntryStore<K, V> {
         loads = manager.loadsOf(map);
         limits = new CacheLimits(
                 node, map.name(), manager.policies.of(name), manager.policies.evictable(name), hasExpiryPolicy);
+        failures = new FailedChanges(node, map, loads, limits::keeps);
         keyType = settings.getKeyType();
         valueType = settings.getValueType();
         if (settings instanceof CodecConfiguration<K, V> coded) {
@@ -89,6 +93,7 @@ final class EntryStore<K, V> {
 
     @Nullable
     Versioned<Bytes> read(Bytes key) {
+        failures.prepare(map.storeKey(key));
         Versioned<Bytes> found = Calls.get(() -> map.getVersioned(key)).orElse(null);
         boolean readAgain =
                 Calls.get(() -> limits.used(map.storeKey(key), found).join());
@@ -101,7 +106,9 @@ final class EntryStore<K, V> {
     }
 
     boolean contains(K key) {
-        return Calls.get(() -> map.containsKey(encodeKey(key)));
+        Bytes at = encodeKey(key);
+        failures.prepare(map.storeKey(at));
+        return Calls.get(() -> map.containsKey(at));
     }
 
     /** Makes all entries, old and new, evictable whatever the setting says. Neither blocks nor throws. */
@@ -120,6 +127,7 @@ final class EntryStore<K, V> {
     }
 
     void close() {
+        failures.stale.finish(CLOSE_WAIT.toNanos());
         limits.eviction.close();
     }
 
@@ -160,6 +168,7 @@ final class EntryStore<K, V> {
             boolean mayBeSlow,
             BiFunction<Transaction, @Nullable Versioned<Bytes>, R> body) {
         Bytes at = map.storeKey(key);
+        failures.prepare(at);
         List<Bytes> declared = load == null ? List.of(at) : List.of(at, loads.markerOf(key));
         Function<Transaction, R> onEntry = transaction -> body.apply(
                 transaction,

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.internal.shared.Outages;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.cache.CacheException;
 
@@ -30,18 +32,27 @@ final class KeyLocks {
     private final Map<Bytes, Shared> inUse = new ConcurrentHashMap<>();
     private final Function<Bytes, Lock> newLock;
 
-    private KeyLocks(Function<Bytes, Lock> newLock) {
+    /** Throws if the wait for a key's lock would be in vain, because a shard is unavailable. */
+    private final Consumer<Bytes> checkAvailable;
+
+    private KeyLocks(Function<Bytes, Lock> newLock, Consumer<Bytes> checkAvailable) {
+        this.checkAvailable = checkAvailable;
         this.newLock = newLock;
     }
 
     static KeyLocks local() {
-        return new KeyLocks(key -> new ReentrantLock());
+        return new KeyLocks(key -> new ReentrantLock(), key -> {});
     }
 
-    static KeyLocks clusterWide(Coordination coordination, DistributedMap<Bytes, Bytes> map) {
-        return new KeyLocks(key -> coordination.lock(
-                "jcache|" + UUID.nameUUIDFromBytes(map.storeKey(key).toByteArray())));
+    static KeyLocks clusterWide(Coordination coordination, DistributedMap<Bytes, Bytes> map, Outages outages) {
+        Function<Bytes, String> name =
+                key -> "jcache|" + UUID.nameUUIDFromBytes(map.storeKey(key).toByteArray());
+        return new KeyLocks(key -> coordination.lock(name.apply(key)), key -> {
+            outages.check(map.storeKey(key), true);
+            outages.check(Bytes.utf8(name.apply(key)), true);
+        });
     }
+
     /** Locks the keys in sorted order, so that operations on many keys cannot deadlock. */
     Held lock(Collection<Bytes> keys) {
         Held held = new Held();
@@ -58,6 +69,7 @@ final class KeyLocks {
         private final Deque<AutoCloseable> releases = new ArrayDeque<>();
 
         private void add(Bytes key) {
+            Calls.run(() -> checkAvailable.accept(key));
             Lock lock = inUse.compute(
                             key,
                             (same, was) -> was == null

@@ -18,6 +18,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.cache.Cache;
 import javax.cache.CacheException;
 import javax.cache.CacheManager;
@@ -72,7 +73,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
         spans = CallSpans.of(manager.node(), "jcache", store.map.name());
         backend = new Backend<>(settings, spans);
         KeyLocks locks = backend.writesThrough()
-                ? KeyLocks.clusterWide(manager.node().coordination(), store.map)
+                ? KeyLocks.clusterWide(manager.node().coordination(), store.map, store.failures.outages)
                 : KeyLocks.local();
         single = new Operations<>(store, backend, locks, expiry, statistics, listeners.values());
         bulk = new BulkOperations<>(store, backend, single);
@@ -156,20 +157,25 @@ final class NodeCache<K, V> implements Cache<K, V> {
                         + " without Elastickv's regions, and would read outdated rows. Use the region"
                         + " factory jcache, and merge the files in META-INF/services if you build a fat jar.");
             }
-            single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value));
+            replacing(key, () -> single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value)));
         });
     }
 
     @Override
     public @Nullable V getAndPut(K key, V value) {
         check(value);
-        return spans.call("getAndPut", () -> getAnd(key, value, draft -> draft.setValue(value)));
+        return spans.call("getAndPut", () -> replacing(key, () -> getAnd(key, value, draft -> draft.setValue(value))));
     }
 
     @Override
     public void putAll(Map<? extends K, ? extends V> entries) {
         checkOpen();
-        spans.run("putAll", () -> bulk.putAll(entries));
+        spans.run(
+                "putAll",
+                () -> store.failures.replacing(entries.keySet().stream().map(store::encodeKey), () -> {
+                    bulk.putAll(entries);
+                    return true;
+                }));
     }
 
     @Override
@@ -183,7 +189,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public boolean remove(K key) {
         checkOpen();
-        return spans.call("remove", () -> single.run(key, null, Mode.BLIND, Draft::take));
+        return spans.call("remove", () -> removing(key, () -> single.run(key, null, Mode.BLIND, Draft::take)));
     }
 
     @Override
@@ -191,17 +197,19 @@ final class NodeCache<K, V> implements Cache<K, V> {
         check(expected);
         return spans.call(
                 "remove",
-                () -> single.run(
+                () -> replacing(
                         key,
-                        null,
-                        Mode.READING,
-                        draft -> draft.cached().equals(Optional.of(expected)) && draft.take()));
+                        () -> single.run(
+                                key,
+                                null,
+                                Mode.READING,
+                                draft -> draft.cached().equals(Optional.of(expected)) && draft.take())));
     }
 
     @Override
     public @Nullable V getAndRemove(K key) {
         checkOpen();
-        return spans.call("getAndRemove", () -> getAnd(key, null, Draft::remove));
+        return spans.call("getAndRemove", () -> removing(key, () -> getAnd(key, null, Draft::remove)));
     }
 
     @Override
@@ -210,49 +218,64 @@ final class NodeCache<K, V> implements Cache<K, V> {
         check(value);
         return spans.call(
                 "replace",
-                () -> single.run(
+                () -> replacing(
                         key,
-                        value,
-                        Mode.READING,
-                        draft -> draft.setIf(draft.cached().equals(Optional.of(expected)), value)));
+                        () -> single.run(
+                                key,
+                                value,
+                                Mode.READING,
+                                draft -> draft.setIf(draft.cached().equals(Optional.of(expected)), value))));
     }
 
     @Override
     public boolean replace(K key, V value) {
         check(value);
         return spans.call(
-                "replace", () -> single.run(key, value, Mode.READING, draft -> draft.setIf(draft.exists(), value)));
+                "replace",
+                () -> replacing(
+                        key, () -> single.run(key, value, Mode.READING, draft -> draft.setIf(draft.exists(), value))));
     }
 
     @Override
     public @Nullable V getAndReplace(K key, V value) {
         check(value);
-        return spans.call("getAndReplace", () -> getAnd(key, value, draft -> draft.setIf(draft.exists(), value)));
+        return spans.call(
+                "getAndReplace",
+                () -> replacing(key, () -> getAnd(key, value, draft -> draft.setIf(draft.exists(), value))));
     }
 
     @Override
     public void removeAll(Set<? extends K> keys) {
         checkOpen();
-        spans.run("removeAll", () -> bulk.removeAll(List.copyOf(keys)));
+        spans.run(
+                "removeAll",
+                () -> store.failures.removing(keys.stream().map(store::encodeKey), () -> {
+                    bulk.removeAll(List.copyOf(keys));
+                    return true;
+                }));
     }
 
     @Override
     public void removeAll() {
         checkOpen();
-        spans.run("removeAll", () -> {
-            store.awaitRule();
-            Calls.run(bulk::removeAll);
-        });
+        spans.run(
+                "removeAll",
+                () -> store.failures.clearing(() -> {
+                    store.awaitRule();
+                    Calls.run(bulk::removeAll);
+                }));
     }
 
     @Override
     public void clear() {
         checkOpen();
-        spans.run("clear", () -> {
-            store.awaitRule();
-            Calls.run(store.loads::cancelAll);
-            Calls.run(store.map::clear);
-        });
+        spans.run(
+                "clear",
+                () -> store.failures.clearing(() -> {
+                    store.awaitRule();
+                    Calls.run(store.loads::cancelAll);
+                    Calls.run(store.map::clear);
+                }));
     }
 
     @Override
@@ -261,14 +284,14 @@ final class NodeCache<K, V> implements Cache<K, V> {
         return spans.call("invoke", () -> {
             requireNonNull(processor, "processor");
             Mode mode = processor.getClass().getName().equals(SPRING_LOADER) ? Mode.FILLING : Mode.READING;
-            Optional<T> result = single.runLoading(key, mode, draft -> {
+            Supplier<Optional<T>> run = () -> single.runLoading(key, mode, draft -> {
                 try {
                     return spans.callApplication(() -> Optional.ofNullable(processor.process(draft, arguments)));
                 } catch (RuntimeException e) {
                     throw ofProcessor(e);
                 }
             });
-            return result.orElse(null);
+            return (mode == Mode.FILLING ? run.get() : replacing(key, run)).orElse(null);
         });
     }
 
@@ -386,6 +409,14 @@ final class NodeCache<K, V> implements Cache<K, V> {
         var subscription = new Subscription<>(this, store, listener);
         subscription.start();
         listeners.put(listener, subscription);
+    }
+
+    private <T extends @Nullable Object> T replacing(K key, Supplier<T> change) {
+        return store.failures.replacing(Stream.of(key).map(store::encodeKey), change);
+    }
+
+    private <T extends @Nullable Object> T removing(K key, Supplier<T> removal) {
+        return store.failures.removing(Stream.of(key).map(store::encodeKey), removal);
     }
 
     private @Nullable V getAnd(K key, @Nullable V value, Consumer<Draft<K, V>> change) {

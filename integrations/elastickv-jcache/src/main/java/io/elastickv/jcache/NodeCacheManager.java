@@ -7,6 +7,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.shared.CacheRoom;
+import io.elastickv.embedded.internal.shared.FailFast;
 import io.elastickv.embedded.internal.shared.PendingLoads;
 import java.net.URI;
 import java.util.List;
@@ -30,6 +31,7 @@ final class NodeCacheManager implements CacheManager {
 
     private final ElastickvCachingProvider provider;
     private final ElastickvNode node;
+    private final ElastickvNode failingFast;
     private final URI uri;
     private final ClassLoader loader;
     private final Properties properties;
@@ -45,6 +47,7 @@ final class NodeCacheManager implements CacheManager {
             CachePolicies policies) {
         this.provider = provider;
         this.node = node;
+        this.failingFast = FailFast.viewOf(node);
         this.uri = uri;
         this.loader = loader;
         this.properties = properties;
@@ -128,7 +131,7 @@ final class NodeCacheManager implements CacheManager {
     }
 
     PendingLoads<Bytes> loadsOf(DistributedMap<Bytes, Bytes> entries) {
-        return new PendingLoads<>(node, "jcache.loads|", entries);
+        return new PendingLoads<>(failingFast, "jcache.loads|", entries);
     }
 
     @Override
@@ -158,14 +161,15 @@ final class NodeCacheManager implements CacheManager {
         return Calls.unwrap(type.isInstance(this) ? this : node, type);
     }
 
+    /** Returns the view of the node whose calls fail at once during an outage. */
     ElastickvNode node() {
-        return node;
+        return failingFast;
     }
 
     DistributedMap<Bytes, Bytes> mapOf(String name) {
         // The vertical bar is a safe separator because a URI cannot contain one. Two different caches therefore never
         // get the same map name.
-        return node.map(CacheRoom.JCACHE_PREFIX + uri + "|" + name, Codecs.bytes(), Codecs.bytes());
+        return failingFast.map(CacheRoom.JCACHE_PREFIX + uri + "|" + name, Codecs.bytes(), Codecs.bytes());
     }
 
     void forget(NodeCache<?, ?> cache) {

@@ -324,7 +324,7 @@ final class Operations<K, V> {
     private static void reportNothing() {}
 
     private void reportNoRoom() {
-        throw new CacheException(new OverloadedException(
+        throw new FailedChanges.NoRoomException(new OverloadedException(
                 "The cache " + store.map.name()
                         + " has no room for the value. Try again later, or add memory to the cluster.",
                 java.time.Duration.ofSeconds(1)));

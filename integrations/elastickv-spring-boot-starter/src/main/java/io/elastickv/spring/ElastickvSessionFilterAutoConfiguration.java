@@ -17,7 +17,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.web.servlet.DelegatingFilterProxyRegistrationBean;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 import org.springframework.session.web.http.CookieSerializer;
 import org.springframework.session.web.http.DefaultCookieSerializer;
@@ -96,6 +98,14 @@ final class ElastickvSessionFilterAutoConfiguration {
         NONE,
         LAX,
         STRICT
+    }
+
+    @Bean
+    FilterRegistrationBean<StatusRequestFilter> elastickvStatusRequestFilterRegistration(Environment environment) {
+        var registration = new FilterRegistrationBean<>(new StatusRequestFilter(environment));
+        registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
+        registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ERROR);
+        return registration;
     }
 
     /** Registers the filter for error pages and asynchronous requests too, because these also use the session. */

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.eviction.NodeOutages;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.lock.LockAdmin;
 import io.elastickv.embedded.internal.node.control.ControlClient;
@@ -25,12 +26,14 @@ import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CollectionSampler;
+import io.elastickv.embedded.internal.shared.Outages;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** Implements the parts of {@link ClusterAdmin} that do not depend on the replication engine. Thread-safe. */
-public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSampler, CacheRoom.Provider {
+public abstract class AbstractClusterAdmin
+        implements ClusterAdmin, CollectionSampler, CacheRoom.Provider, Outages.Provider {
 
     private final String self;
     protected final Environment environment;
@@ -65,6 +68,11 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
     @Override
     public CacheRoom cacheRoom() {
         return cacheRoom;
+    }
+
+    @Override
+    public Outages outages() {
+        return new NodeOutages(store);
     }
 
     @Override

@@ -33,6 +33,7 @@ import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.shared.FailFast;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.NodeInternals;
@@ -50,7 +51,7 @@ import org.slf4j.Logger;
  * A subclass adds the network and the replicas. Thread-safe.
  */
 public abstract class AbstractNode
-        implements ElastickvNode, NodeInternals.Provider, MessageBus.Provider, KeyEviction.Provider {
+        implements ElastickvNode, NodeInternals.Provider, MessageBus.Provider, KeyEviction.Provider, FailFast {
 
     private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
 
@@ -83,12 +84,14 @@ public abstract class AbstractNode
     }
 
     protected final Router newRouter(Rpc rpc) {
-        return new Router(
+        Router router = new Router(
                 config.environment(),
                 config.name(),
                 rpc,
                 config.calls().maxOperations(),
                 config.calls().maxOperationBytes());
+        router.outages().allowForElections(config.consensus().electionTimeout());
+        return router;
     }
 
     /**
@@ -201,7 +204,12 @@ public abstract class AbstractNode
 
     @Override
     public KeyValueStore store() {
-        return services().store().blocking();
+        return services().applicationStore.blocking();
+    }
+
+    @Override
+    public ElastickvNode failingFast() {
+        return new FailFastNode(this, services().store().failingFast(true).blocking());
     }
 
     @Override

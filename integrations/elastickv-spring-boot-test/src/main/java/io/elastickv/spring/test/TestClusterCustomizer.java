@@ -91,6 +91,9 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
                 .ifBound(node::memoryLimit);
         properties.bind("elastickv.request-timeout", Duration.class).ifBound(node::requestTimeout);
         properties.bind("elastickv.election-timeout", Duration.class).ifBound(node::electionTimeout);
+        if (properties.bind("elastickv.fail-fast", Boolean.class).orElse(false)) {
+            node.failFast();
+        }
         if (properties.bind("elastickv.lease-reads", Boolean.class).orElse(false)) {
             node.leaseReads();
         }

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,19 +36,12 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>If the queued writes exceed their heap limit, this class drops them and clears the whole cache instead, so that no
- * outdated value remains. A failed removal or clear is retried for up to one hour.
+ * outdated value remains. The target makes up for a failed write when the cluster is available.
  */
 final class BackgroundWrites {
     static final int MAX_RUNNING = 256;
 
     private static final int BYTES_PER_WRITE = 160;
-    private static final Executor RETRIES = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
-
-    /**
-     * How long failed writes are retried. The limit stops endless retries if the application has abandoned the cache
-     * manager and its node.
-     */
-    private static final long RETRY_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final long WAIT_SECONDS = 30;
 
@@ -60,6 +52,9 @@ final class BackgroundWrites {
         CompletableFuture<?> removeAsync(String key);
 
         CompletableFuture<?> clearAsync();
+
+        /** Removes the key of a failed write, or all entries for null, as soon as possible. Does not block. */
+        void failed(@Nullable String key);
     }
 
     /**
@@ -72,8 +67,6 @@ final class BackgroundWrites {
         /** The key, or null for a clear. */
         final @Nullable String key;
 
-        final long createdNanos = System.nanoTime();
-
         @Nullable
         Bytes value;
 
@@ -85,8 +78,8 @@ final class BackgroundWrites {
 
         boolean started;
 
-        /** Completes when the current attempt ends, or when a clear replaces this write. */
-        CompletableFuture<Boolean> attempt = new CompletableFuture<>();
+        /** Completes when the write ends, or when a clear replaces this write. */
+        final CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
         Write(@Nullable String key) {
             this.key = key;
@@ -122,9 +115,6 @@ final class BackgroundWrites {
     @GuardedBy("this")
     private long failures;
 
-    @GuardedBy("this")
-    private boolean closed;
-
     BackgroundWrites(String name, Target target, CacheCounters counters, QueueBudget budget) {
         JdkTimer.start();
         this.name = name;
@@ -135,8 +125,9 @@ final class BackgroundWrites {
                 + " an outdated value until the cluster is available again and the entry is removed.");
         this.overflowed = new RareWarning("The cache " + name + " is cleared, because too many background writes"
                 + " are waiting for the cluster.");
-        this.abandoned = new RareWarning("Background writes to the cache " + name + " were given up, so the cache may"
-                + " contain outdated values. Clear the cache when the cluster is available.");
+        this.abandoned = new RareWarning(
+                "The cache " + name + " is closed before its background writes have succeeded, so it may"
+                        + " contain outdated values. Clear the cache when the cluster is available.");
     }
 
     /** Queues a put, or a removal if the value is null. */
@@ -240,7 +231,7 @@ final class BackgroundWrites {
         return clear == null ? completedFuture(true) : clear.attempt;
     }
 
-    /** Waits for the unfinished writes until the deadline. Writes that fail afterwards are not repeated. */
+    /** Waits for the unfinished writes until the deadline. */
     void close(long deadlineNanos) {
         try {
             // Unlike get, join keeps waiting after an interrupt.
@@ -249,9 +240,6 @@ final class BackgroundWrites {
                     .join();
         } catch (CompletionException e) {
             abandoned.log(e);
-        }
-        synchronized (this) {
-            closed = true;
         }
     }
 
@@ -303,11 +291,11 @@ final class BackgroundWrites {
     }
 
     private void ended(Write write, @Nullable Throwable failure) {
-        CompletableFuture<Boolean> attempt;
-        boolean retry;
-        boolean expired = System.nanoTime() - write.createdNanos > RETRY_NANOS;
+        if (failure != null) {
+            // Reads must learn of the failure before they stop seeing this write.
+            target.failed(write.key);
+        }
         synchronized (this) {
-            attempt = write.attempt;
             if (failure != null) {
                 failures++;
                 if (write.value != null) {
@@ -315,26 +303,19 @@ final class BackgroundWrites {
                 }
             }
             dropValue(write);
-            retry = failure != null && !closed && !expired;
-            if (retry) {
-                write.attempt = new CompletableFuture<>();
-            } else if (write.key == null) {
+            if (write.key == null) {
                 runningClear = null;
             } else {
                 running.remove(write.key);
                 budget.add(-sizeOf(write));
             }
         }
-        if (retry) {
-            RETRIES.execute(() -> attempt(write));
-        } else {
-            startWrites();
-        }
+        startWrites();
         if (failure == null) {
-            attempt.complete(true);
+            write.attempt.complete(true);
         } else {
-            (expired ? abandoned : failed).log(failure);
-            attempt.completeExceptionally(failure);
+            failed.log(failure);
+            write.attempt.completeExceptionally(failure);
         }
     }
 

@@ -11,11 +11,13 @@ import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.Limits;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.CallSpans;
@@ -23,8 +25,10 @@ import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.shared.NodeInternals;
+import io.elastickv.embedded.internal.shared.Outages;
 import io.elastickv.embedded.internal.shared.PendingLoads;
 import io.elastickv.embedded.internal.shared.PendingLoads.Marker;
+import io.elastickv.embedded.internal.shared.StaleEntries;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -62,6 +66,8 @@ final class CacheEntries implements BackgroundWrites.Target {
     private static final Log LOG = LogFactory.getLog(CacheEntries.class);
 
     final CallSpans spans;
+    final StaleEntries stale;
+    private final Outages outages;
 
     private final ElastickvNode node;
     private final String name;
@@ -87,6 +93,8 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.markers = new PendingLoads<>(node, "spring.loads.", map);
         this.memory = new CacheLimits(node, map.name(), settings, spans);
         this.counters = counters;
+        this.outages = Outages.of(node);
+        this.stale = outages.staleEntries(map.name(), markers.mapName(), memory::keeps);
         this.idleExpiry =
                 settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
         this.stateRefused = new RareWarning("A full node has refused a background put to the cache " + name + ". The"
@@ -141,13 +149,57 @@ final class CacheEntries implements BackgroundWrites.Target {
         return key;
     }
 
+    /** Returns whether a lock cannot be taken, because its shard is known to be unavailable. */
+    boolean isLockUnavailable(String lock) {
+        return outages.stops(Bytes.utf8(lock), true);
+    }
+
+    /** Throws if the key's shard is known to be unavailable, and removes an entry that a failed change has outdated. */
+    void prepare(String key) {
+        Bytes at = map.storeKey(key);
+        outages.check(at, false);
+        stale.repair(at);
+    }
+
+    /** Runs a call after the non-blocking form of {@link #prepare}. */
+    <T> CompletableFuture<T> whenPrepared(String key, Supplier<CompletableFuture<T>> call) {
+        Bytes at = map.storeKey(key);
+        try {
+            outages.check(at, false);
+        } catch (UnavailableException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return stale.isEmpty()
+                ? call.get()
+                : spans.continueAfter(stale.repairAsync(at)).thenCompose(repaired -> call.get());
+    }
+
+    @Override
+    public void failed(@Nullable String key) {
+        if (key == null) {
+            stale.clearFailed();
+        } else {
+            stale.removalFailed(map.storeKey(key));
+        }
+    }
+
+    /** Reports a put that has failed before it could read the old value. */
+    void putFailed(String key) {
+        stale.putFailed(map.storeKey(key));
+    }
+
     Found read(String key) {
+        prepare(key);
         Optional<Versioned<Bytes>> entry = map.getVersioned(key);
         Found found = found(entry);
         return keepAlive(key, entry, found).join() ? found(map.getVersioned(key)) : found;
     }
 
     CompletableFuture<Found> readAsync(String key) {
+        return whenPrepared(key, () -> readPrepared(key));
+    }
+
+    private CompletableFuture<Found> readPrepared(String key) {
         return map.async().getVersioned(key).thenCompose(entry -> {
             Found found = found(entry);
             CompletableFuture<Boolean> extension = keepAlive(key, entry, found);
@@ -197,8 +249,26 @@ final class CacheEntries implements BackgroundWrites.Target {
      * @throws OverloadedException if there is no memory for state
      */
     void put(String key, Bytes value) {
+        MultiGetResult before = null;
+        try {
+            prepare(key);
+            before = store.getAll(List.of(markers.markerOf(key), map.storeKey(key)));
+            put(key, value, before);
+        } catch (ElastickvException e) {
+            if (!(e instanceof InvalidRequestException) && (before == null || holdsCopy(before, key))) {
+                putFailed(key);
+            }
+            throw e;
+        }
+    }
+
+    /** Returns whether a read has found a copy, or a load that may store a copy. */
+    private boolean holdsCopy(MultiGetResult read, String key) {
+        return !read.values().isEmpty() && !memory.keeps(valueIn(read, key));
+    }
+
+    private void put(String key, Bytes value, MultiGetResult before) {
         Bytes marker = markers.markerOf(key);
-        MultiGetResult before = store.getAll(List.of(marker, map.storeKey(key)));
         if (before.values().containsKey(marker)) {
             store.delete(marker);
         }
@@ -230,8 +300,7 @@ final class CacheEntries implements BackgroundWrites.Target {
     @Override
     public CompletableFuture<?> putAsync(String key, Bytes value) {
         Bytes marker = markers.markerOf(key);
-        return store.async()
-                .getAll(List.of(marker, map.storeKey(key)))
+        return whenPrepared(key, () -> store.async().getAll(List.of(marker, map.storeKey(key))))
                 .thenCompose(before -> before.values().containsKey(marker)
                         ? store.async().delete(marker).thenApply(any -> before)
                         : completedFuture(before))
@@ -295,11 +364,13 @@ final class CacheEntries implements BackgroundWrites.Target {
                 Duration.ofSeconds(1));
     }
 
-    void close() {
+    void close(long deadlineNanos) {
+        stale.finish(deadlineNanos - System.nanoTime());
         memory.close();
     }
 
     boolean remove(String key) {
+        prepare(key);
         markers.cancel(key);
         return map.remove(key);
     }

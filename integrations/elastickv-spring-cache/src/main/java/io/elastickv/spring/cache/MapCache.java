@@ -4,10 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheStatistics;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.internal.CallSpans;
+import io.elastickv.embedded.internal.shared.FailFast;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,10 +36,11 @@ final class MapCache implements Cache {
     MapCache(ElastickvNode node, String name, CacheSettings settings, QueueBudget queues) {
         this.name = name;
         this.map = settings.open(node, CacheEntries.MAP_PREFIX + name, settings.valueCodec());
-        this.entries = new CacheEntries(node, name, settings, counters);
+        ElastickvNode failingFast = FailFast.viewOf(node);
+        this.entries = new CacheEntries(failingFast, name, settings, counters);
         this.spans = entries.spans;
         this.near = settings.nearCache()
-                .map(options -> new NearReads(node, name, settings, options, entries))
+                .map(options -> new NearReads(failingFast, name, settings, options, entries))
                 .orElse(null);
         this.writes = new BackgroundWrites(name, near != null ? near : entries, counters, queues);
         this.loads = new SharedLoads(node, entries, writes, settings);
@@ -126,14 +129,23 @@ final class MapCache implements Cache {
             if (mustNotBlock()) {
                 writes.write(at, encoded);
             } else {
-                join(writes.applied(at));
                 try {
+                    awaitBeforePut(at);
                     entries.put(at, encoded);
                 } finally {
                     invalidateNear(at);
                 }
             }
         });
+    }
+
+    private void awaitBeforePut(String key) {
+        try {
+            join(writes.applied(key));
+        } catch (UnavailableException e) {
+            entries.putFailed(key);
+            throw e;
+        }
     }
 
     @Override
@@ -172,9 +184,12 @@ final class MapCache implements Cache {
             writes.write(at, null);
             return false;
         }
-        join(writes.applied(at));
         try {
+            join(writes.applied(at));
             return entries.remove(at);
+        } catch (ElastickvException e) {
+            entries.failed(at);
+            throw e;
         } finally {
             invalidateNear(at);
         }
@@ -207,9 +222,12 @@ final class MapCache implements Cache {
         if (inBackground) {
             writes.clear();
         } else {
-            join(writes.allApplied());
             try {
+                join(writes.allApplied());
                 entries.clear();
+            } catch (ElastickvException e) {
+                entries.failed(null);
+                throw e;
             } finally {
                 if (near != null) {
                     near.invalidateAll();
@@ -229,7 +247,7 @@ final class MapCache implements Cache {
     /** Waits for the background writes until the deadline, which is a value of {@link System#nanoTime}. */
     void close(long deadlineNanos) {
         writes.close(deadlineNanos);
-        entries.close();
+        entries.close(deadlineNanos);
         if (near != null) {
             near.close();
         }

@@ -8,8 +8,10 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.NearCacheOptions;
 import io.elastickv.api.NearCacheStatistics;
+import io.elastickv.embedded.internal.shared.NearHits;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -78,18 +80,44 @@ final class NearReads implements BackgroundWrites.Target {
 
     Found read(@Nullable Object key) {
         Object present = nonNull(key);
-        Value value = cache().get(present).orElse(ABSENT);
+        Value value = hitBeforeRepair(present);
+        if (value == null) {
+            if (!entries.stale.isEmpty()) {
+                entries.prepare(textOf(present));
+            }
+            value = cache().get(present).orElse(ABSENT);
+        }
         return value.unreported ? value.reported(entries.read(keyToReport(present))) : value.found;
     }
 
     CompletableFuture<Found> readAsync(@Nullable Object key) {
         Object present = nonNull(key);
-        return entries.spans.continueAfter(cache().getAsync(present)).thenCompose(cached -> {
+        Value hit = hitBeforeRepair(present);
+        CompletableFuture<Optional<Value>> read;
+        if (hit != null) {
+            read = CompletableFuture.completedFuture(Optional.of(hit));
+        } else if (entries.stale.isEmpty()) {
+            read = cache().getAsync(present);
+        } else {
+            read = entries.whenPrepared(textOf(present), () -> cache().getAsync(present));
+        }
+        return entries.spans.continueAfter(read).thenCompose(cached -> {
             Value value = cached.orElse(ABSENT);
             return value.unreported
                     ? entries.readAsync(keyToReport(present)).thenApply(value::reported)
                     : CompletableFuture.completedFuture(value.found);
         });
+    }
+
+    /**
+     * Returns the near cache's value while the cluster may hold outdated entries, and otherwise null. A failed write
+     * invalidates its key, and no load precedes the repair, so a hit is never such an entry.
+     */
+    @SuppressWarnings("unchecked") // The type arguments are those of the near cache.
+    private @Nullable Value hitBeforeRepair(Object key) {
+        return !entries.stale.isEmpty() && cache() instanceof NearHits<?, ?> hits
+                ? ((NearHits<Object, Value>) hits).peek(key).orElse(null)
+                : null;
     }
 
     private Object nonNull(@Nullable Object key) {
@@ -125,6 +153,16 @@ final class NearReads implements BackgroundWrites.Target {
         return entries.clearAsync().whenComplete((result, failure) -> invalidateAll());
     }
 
+    @Override
+    public void failed(@Nullable String key) {
+        entries.failed(key);
+        if (key == null) {
+            invalidateAll();
+        } else {
+            invalidate(key);
+        }
+    }
+
     NearCacheStatistics statistics() {
         NearCache<Object, Value> open = cache;
         return open != null ? open.statistics() : new NearCacheStatistics(0, 0, 0, 0, 0, 0);
@@ -156,7 +194,11 @@ final class NearReads implements BackgroundWrites.Target {
     }
 
     private String keyToReport(Object key) {
-        return entries.coveringHits(key instanceof MapKey converted ? converted.text : entries.keyOf(key));
+        return entries.coveringHits(textOf(key));
+    }
+
+    private String textOf(Object key) {
+        return key instanceof MapKey converted ? converted.text : entries.keyOf(key);
     }
 
     private record KeyCodec(CacheEntries entries, Codec<String> texts) implements Codec<Object> {

@@ -6,6 +6,7 @@ import io.elastickv.api.Coordination;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -214,8 +215,11 @@ final class SharedLoads {
      */
     private Optional<Grant> tryLock(String lock, Duration wait) throws InterruptedException {
         try {
-            return entries.hasRoom() ? coordination.mutex(lock).tryAcquire(wait) : Optional.empty();
-        } catch (OverloadedException e) {
+            return entries.hasRoom() && !entries.isLockUnavailable(lock)
+                    ? coordination.mutex(lock).tryAcquire(wait)
+                    : Optional.empty();
+        } catch (OverloadedException | UnavailableException e) {
+            // The shard of the lock may be unavailable while the shard of the entry serves.
             return Optional.empty();
         }
     }

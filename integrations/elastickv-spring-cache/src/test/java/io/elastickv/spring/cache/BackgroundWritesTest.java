@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnavailableException;
-import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -24,6 +23,7 @@ class BackgroundWritesTest {
 
     private final QueueBudget budget = new QueueBudget(MAX_BYTES);
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> reported = new LinkedBlockingQueue<>();
     private final CacheCounters counters = new CacheCounters();
     private final BackgroundWrites.Target target = new BackgroundWrites.Target() {
         @Override
@@ -39,6 +39,11 @@ class BackgroundWritesTest {
         @Override
         public CompletableFuture<?> clearAsync() {
             return record("clear");
+        }
+
+        @Override
+        public void failed(String key) {
+            reported.add(key);
         }
     };
     private final BackgroundWrites writes = new BackgroundWrites("c", target, counters, budget);
@@ -94,15 +99,14 @@ class BackgroundWritesTest {
     }
 
     @Test
-    void aFailedPutRemovesThePreviousValue() throws Exception {
+    void aFailedPutLeavesTheRemovalOfThePreviousValueToTheTarget() throws Exception {
         writes.write("k", value(1));
         var applied = writes.applied("k");
         onlyCall("put k=1").completeExceptionally(new UnavailableException("There is no majority."));
 
         assertThatThrownBy(applied::get).hasCauseInstanceOf(UnavailableException.class);
-        assertThat(writes.pending("k").value()).isNull();
-        onlyCall("remove k").complete(true);
-        await().atMost(Duration.ofSeconds(30)).until(() -> writes.pending("k") == null);
+        assertThat(reported).containsExactly("k");
+        assertThat(writes.isIdle()).isTrue();
         assertThat(counters.skippedPuts.sum()).isOne();
     }
 
@@ -113,7 +117,6 @@ class BackgroundWritesTest {
         onlyCall("remove k").completeExceptionally(new UnavailableException("There is no majority."));
         assertThat(writes.pending("k").value()).isNull();
 
-        onlyCall("remove k").complete(true);
         onlyCall("remove k").complete(true);
         writes.write("k", value(2));
         onlyCall("put k=2").complete(true);

@@ -6,7 +6,11 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.Versioned;
 import io.elastickv.api.internal.CallSpans;
+import io.elastickv.embedded.internal.shared.StatusRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -207,14 +211,21 @@ public final class ElastickvSessionRepository
             if (session.isSaved()) {
                 return;
             }
-            spans.run("save", () -> {
-                if (session.isOnlyAccessed()) {
-                    storage.saveAccess(session);
-                } else {
-                    awaitEvents();
-                    storage.save(session, this::resolveIndexes);
+            try {
+                spans.run("save", () -> {
+                    if (session.isOnlyAccessed()) {
+                        storage.saveAccess(session);
+                    } else {
+                        awaitEvents();
+                        storage.save(session, this::resolveIndexes);
+                    }
+                });
+            } catch (ElastickvException e) {
+                if (!StatusRequest.isCurrent()) {
+                    throw e;
                 }
-            });
+                LOG.debug("The status page is served although its session was not saved.", e);
+            }
         }
     }
 
@@ -222,11 +233,26 @@ public final class ElastickvSessionRepository
     public @Nullable ElastickvSession findById(String id) {
         return spans.call(
                 "findById",
-                () -> storage.find(id)
-                        .map(found -> new ElastickvSession(
+                () -> find(id).map(found -> new ElastickvSession(
                                 id, id, found.value(), found.expiresAt(), attributes, ids, this::renew))
                         .filter(session -> !session.isExpired())
                         .orElse(null));
+    }
+
+    private Optional<Versioned<SessionState>> find(String id) {
+        try {
+            return storage.find(id);
+        } catch (UnavailableException | OverloadedException e) {
+            if (!StatusRequest.isCurrent()) {
+                throw e;
+            }
+        }
+        try {
+            return storage.findInAnyReplica(id);
+        } catch (UnavailableException | OverloadedException e) {
+            LOG.debug("The status page is served without its session, because no replica has answered.", e);
+            return Optional.empty();
+        }
     }
 
     @Override

@@ -14,12 +14,15 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MapIndex;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.ValueChange;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
 import io.elastickv.api.internal.IndexLookup;
+import io.elastickv.embedded.internal.shared.FailFast;
+import io.elastickv.embedded.internal.shared.Outages;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,13 +66,22 @@ final class SessionStorage {
 
     private static final int MAX_FOLLOWED_ID_CHANGES = 8;
 
+    private static final Duration LOCAL_READ_TIMEOUT = Duration.ofMillis(500);
+
     private final KeyValueStore store;
+    private final Outages outages;
     private final DistributedMap<String, SessionState> sessions;
     private final DistributedMap<String, String> index;
     private final DistributedMap<String, String> idChanges;
     private final MapIndex<String, SessionState, String> byTerm;
 
-    SessionStorage(ElastickvNode node, String mapName) {
+    /** The records of ID changes for the events, whose thread waits for the end of an outage. */
+    private final DistributedMap<String, String> awaitedIdChanges;
+
+    SessionStorage(ElastickvNode plain, String mapName) {
+        ElastickvNode node = FailFast.viewOf(plain);
+        this.outages = Outages.of(node);
+        this.awaitedIdChanges = plain.map(mapName + ".id-changes", Codecs.utf8(), Codecs.utf8());
         this.store = node.store();
         this.sessions = node.map(mapName, Codecs.utf8(), STATES).exemptFromDefaultPolicy();
         this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8()).exemptFromDefaultPolicy();
@@ -84,7 +96,15 @@ final class SessionStorage {
     }
 
     Optional<Versioned<SessionState>> find(String id) {
+        outages.check(sessions.storeKey(key(id)), false);
         return sessions.getVersioned(key(id));
+    }
+
+    /** Returns the version of a session that any one replica has, which may be outdated. */
+    Optional<Versioned<SessionState>> findInAnyReplica(String id) {
+        return store.withTimeout(LOCAL_READ_TIMEOUT)
+                .get(sessions.storeKey(key(id)), ReadConsistency.local())
+                .map(entry -> new Versioned<>(STATES.decode(entry.value()), entry.version(), entry.expiresAt()));
     }
 
     /**
@@ -143,12 +163,12 @@ final class SessionStorage {
 
     /** Returns whether this ID belonged to a session that has recently changed to a new ID. */
     boolean isFormerId(String id) {
-        return idChanges.containsKey(successorKey(id));
+        return awaitedIdChanges.containsKey(successorKey(id));
     }
 
     /** Returns whether an existing session recently received this ID. */
     boolean isChangedId(String id) {
-        return idChanges.containsKey(predecessorKey(id));
+        return awaitedIdChanges.containsKey(predecessorKey(id));
     }
 
     /** Stores only the access time of a stored session. The caller must hold the session's monitor. */

@@ -1,14 +1,17 @@
 package io.elastickv.jcache.internal.hibernate;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.InvalidRequestException;
-import io.elastickv.api.KeyValueStore;
-import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.shared.FullNode;
-import io.elastickv.embedded.internal.shared.SlotTags;
+import io.elastickv.embedded.internal.shared.Outages;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,32 +25,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks and releases cached data for one instance, and handles the outages of the cluster. Thread-safe.
+ * Locks and releases cached data for one instance. Thread-safe.
  *
  * <p>A lock precedes the database's commit, so its failure can still stop the change. A release cannot, and is
- * therefore repeated in the background until it succeeds. From the first failure until then, all regions are bypassed.
- * Reads thus neither wait for the cluster nor find the entries that should have been removed.
+ * therefore repeated in the background until it succeeds. Until then, reads bypass that data, and so do not find the
+ * entries that should have been removed.
  */
 final class Invalidations {
     private static final Logger LOG = LoggerFactory.getLogger(Invalidations.class);
     private static final int MAX_PENDING = 1_000;
+    private static final long RETRY_NANOS = 500_000_000L;
 
-    /** A waiting update holds a database connection, and the reads need those connections during an outage. */
-    private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(1);
-
-    private record Release(Guarded data, long writer) {}
+    private record Release(Guarded data, long writer, long request) {}
 
     private final ElastickvNode node;
+    private final Outages outages;
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
     private final Set<Guarded> regions = ConcurrentHashMap.newKeySet();
-    private final Set<Release> pending = ConcurrentHashMap.newKeySet();
 
-    /** The thread that ends the current outage, or null if there is no outage. Changed under this object's lock. */
+    /** The outstanding releases, each with the number of its latest request. Changed under this object's lock. */
+    private final Map<Guarded, Map<Long, Long>> pending = new ConcurrentHashMap<>();
+
+    @GuardedBy("this")
+    private int pendingCount;
+
+    @GuardedBy("this")
+    private long requests;
+
+    /** The thread that repeats the releases, or null if there are none. Changed under this object's lock. */
     private volatile @Nullable Thread recovery;
 
     private volatile boolean closed;
 
     Invalidations(ElastickvNode node) {
         this.node = node;
+        this.outages = Outages.of(node);
     }
 
     void addRegion(Guarded region) {
@@ -57,8 +69,8 @@ final class Invalidations {
     /**
      * Runs a call on a store key that Hibernate can do without. The result is empty if the call was skipped or failed.
      */
-    <T> Optional<T> attempt(Bytes storeKey, Supplier<T> call) {
-        if (recovery != null) {
+    <T> Optional<T> attempt(Guarded data, Bytes storeKey, Supplier<T> call) {
+        if (pending.containsKey(data) || pending.containsKey(data.whole()) || outages.stops(storeKey, false)) {
             return Optional.empty();
         }
         try {
@@ -67,11 +79,8 @@ final class Invalidations {
             if (!((e instanceof CacheException ? e.getCause() : e) instanceof ElastickvException failure)) {
                 throw e;
             }
-            // A value that is too large, or does not fit, is no reason to stop reading.
             if (!(failure instanceof InvalidRequestException) && !FullNode.isRefusal(failure)) {
-                // The probe is a write, because a shard can serve reads while its writes time out.
-                Bytes absent = Guard.mapOf(node).storeKey(SlotTags.companionOf(storeKey) + "-probe");
-                defer((store, change) -> store.delete(absent), Guard.THIS_JVM, failure);
+                warn(failure);
             }
             return Optional.empty();
         }
@@ -85,7 +94,7 @@ final class Invalidations {
      */
     void lock(Guarded data, long writer, long untilMillis) {
         try {
-            data.invalidate(storeOfCaller(), guard -> guard.locked(writer, untilMillis));
+            data.invalidate(node.store(), guard -> guard.locked(writer, untilMillis));
         } catch (ElastickvException e) {
             // The lock may have been stored. Also, without a transaction, the database may already have the change.
             defer(data, writer, e);
@@ -100,7 +109,7 @@ final class Invalidations {
         for (Map.Entry<Guarded, Long> lock : writers.entrySet()) {
             try {
                 if (failure == null) {
-                    lock.getKey().invalidate(storeOfCaller(), guard -> guard.released(lock.getValue(), nowMillis));
+                    lock.getKey().invalidate(node.store(), guard -> guard.released(lock.getValue(), nowMillis));
                     continue;
                 }
             } catch (ElastickvException e) {
@@ -132,14 +141,6 @@ final class Invalidations {
         release(Map.of(data, Guard.THIS_JVM));
     }
 
-    /** Returns whether there is an outage. If so, the data is removed when the cluster is back. */
-    synchronized boolean evictAfterOutage(Guarded data) {
-        if (recovery != null) {
-            enqueue(data, Guard.THIS_JVM);
-        }
-        return recovery != null;
-    }
-
     /** Stops the background thread after a last attempt. */
     void close() {
         closed = true;
@@ -153,21 +154,20 @@ final class Invalidations {
         }
     }
 
-    private KeyValueStore storeOfCaller() {
-        return recovery == null ? node.store() : node.store().withTimeout(OUTAGE_TIMEOUT);
-    }
-
-    private void enqueue(Guarded data, long writer) {
-        pending.add(
-                pending.size() < MAX_PENDING ? new Release(data, writer) : new Release(data.whole(), Guard.THIS_JVM));
+    private void warn(Exception failure) {
+        if (warnings.tryAcquire(System.nanoTime())) {
+            LOG.warn("Hibernate reads the database where its cache does not respond: {}", failure.getMessage());
+        }
     }
 
     private synchronized void defer(Guarded data, long writer, Exception failure) {
-        enqueue(data, writer);
+        warn(failure);
+        boolean fits = pendingCount < MAX_PENDING;
+        Map<Long, Long> writers = pending.computeIfAbsent(fits ? data : data.whole(), any -> new HashMap<>());
+        if (writers.put(fits ? writer : Guard.THIS_JVM, ++requests) == null) {
+            pendingCount++;
+        }
         if (recovery == null) {
-            LOG.warn(
-                    "Hibernate reads the database instead of its cache until the cluster responds: {}",
-                    failure.getMessage());
             Thread thread = new Thread(this::recover, "elastickv-" + node.name() + "-hibernate");
             thread.setDaemon(true);
             thread.start();
@@ -176,33 +176,52 @@ final class Invalidations {
     }
 
     private void recover() {
-        for (Release next = takeOrEnd(); next != null; next = takeOrEnd()) {
-            try {
-                long writer = next.writer;
-                next.data.invalidate(node.store(), guard -> guard.released(writer, System.currentTimeMillis()));
-            } catch (RuntimeException | OutOfMemoryError e) {
-                pending.add(next);
-                if (closed) {
-                    LOG.warn(
-                            "Hibernate stops while its cache is unavailable. If an eviction has failed, repeat"
-                                    + " the eviction when the cluster is back: {}",
-                            e.getMessage());
-                    return;
+        for (List<Release> round = nextRound(); !round.isEmpty(); round = nextRound()) {
+            Throwable failure = null;
+            // A release for an unavailable shard fails at once, and so does not delay the other releases.
+            for (Release next : round) {
+                try {
+                    next.data.invalidate(
+                            node.store(), guard -> guard.released(next.writer, System.currentTimeMillis()));
+                    released(next);
+                } catch (RuntimeException | OutOfMemoryError e) {
+                    failure = e;
+                    if (closed) {
+                        break;
+                    }
                 }
-                LockSupport.parkNanos(Backoff.PATIENT.firstNanos());
+            }
+            if (failure != null && closed) {
+                LOG.warn(
+                        "Hibernate stops while its cache is unavailable. If an eviction has failed, repeat"
+                                + " the eviction when the cluster is back: {}",
+                        failure.getMessage());
+                return;
+            } else if (failure != null) {
+                LockSupport.parkNanos(RETRY_NANOS);
             }
         }
-        LOG.info("Hibernate uses its cache again.");
     }
 
-    /** Removes a release before it is sent, so that an equal release that arrives meanwhile is sent too. */
-    private synchronized @Nullable Release takeOrEnd() {
-        Release next = pending.stream().findAny().orElse(null);
-        if (next == null) {
+    /** Returns the outstanding releases. If there are none, the calling thread must end. */
+    private synchronized List<Release> nextRound() {
+        List<Release> round = new ArrayList<>();
+        pending.forEach(
+                (data, writers) -> writers.forEach((writer, request) -> round.add(new Release(data, writer, request))));
+        if (round.isEmpty()) {
             recovery = null;
-        } else {
-            pending.remove(next);
         }
-        return next;
+        return round;
+    }
+
+    /** Forgets a release, unless an equal release was requested while this one was in flight. */
+    private synchronized void released(Release release) {
+        Map<Long, Long> writers = pending.get(release.data);
+        if (writers != null && writers.remove(release.writer, release.request)) {
+            pendingCount--;
+            if (writers.isEmpty()) {
+                pending.remove(release.data);
+            }
+        }
     }
 }

@@ -118,7 +118,7 @@ final class RegionEntries implements Guarded {
         }
         try {
             return invalidations
-                    .attempt(storage.map().storeKey(at), () -> {
+                    .attempt(new Row(this, at), storage.map().storeKey(at), () -> {
                         var entry = new RegionEntry(
                                 mapping, Guard.newId(), session.getCachingTimestamp(), storage.encodeValue(value));
                         return (known.guard.permits(entry) || readRegionGuard().permits(entry))
@@ -147,7 +147,10 @@ final class RegionEntries implements Guarded {
 
     private @Nullable RegionEntry find(Bytes key, long mapping, Supplier<@Nullable Bytes> read) {
         RegionEntry entry = invalidations
-                .attempt(storage.map().storeKey(key), () -> Optional.ofNullable(RegionEntry.decode(read.get())))
+                .attempt(
+                        new Row(this, key),
+                        storage.map().storeKey(key),
+                        () -> Optional.ofNullable(RegionEntry.decode(read.get())))
                 .flatMap(found -> found)
                 .orElse(null);
         return entry != null && entry.mapping() == mapping && passesRegionGuard(entry) ? entry : null;
@@ -170,6 +173,7 @@ final class RegionEntries implements Guarded {
     private Guard readRegionGuard() {
         long nowMillis = System.currentTimeMillis();
         Optional<Guard> guard = invalidations.attempt(
+                this,
                 guards.storeKey(regionGuard),
                 () -> guards.get(regionGuard).map(Guard::decode).orElse(Guard.NONE));
         guard.ifPresent(read -> known = new Known(read, nowMillis));

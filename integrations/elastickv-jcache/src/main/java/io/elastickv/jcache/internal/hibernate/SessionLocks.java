@@ -111,8 +111,6 @@ final class SessionLocks implements CacheTransactionSynchronization {
     void lockEntry(Guarded entry) {
         if (!refreshing) {
             lock(entry);
-        } else if (invalidations.evictAfterOutage(entry)) {
-            cacheNothingInThisTransaction();
         } else if (!holds(entry)) {
             try {
                 lock(entry);

@@ -56,6 +56,7 @@ final class TableTimestamps extends AbstractRegion implements TimestampsRegion {
         }
         return invalidations
                 .attempt(
+                        new Table(storage, key),
                         storage.map().storeKey(key),
                         () -> Optional.ofNullable(storage.read(key)).map(storage::decodeValue))
                 .orElse(Optional.of(CHANGING))

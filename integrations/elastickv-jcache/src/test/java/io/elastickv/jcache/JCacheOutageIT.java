@@ -1,0 +1,77 @@
+package io.elastickv.jcache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.LocalCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import javax.cache.Cache;
+import javax.cache.CacheException;
+import javax.cache.CacheManager;
+import javax.cache.configuration.MutableConfiguration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Cuts an instance off from the cluster. The request timeout is longer than the test, so no call may wait for it. */
+@Tag("ci")
+@Timeout(150)
+class JCacheOutageIT {
+    private static final Duration WAIT = Duration.ofSeconds(60);
+
+    @Test
+    void callsFailAtOnceAndFailedChangesLeaveNoOutdatedEntry() {
+        try (LocalCluster cluster = LocalCluster.builder()
+                        .shards(2)
+                        .requestTimeout(Duration.ofMinutes(10))
+                        .startAndAwaitReady();
+                CacheManager first = managerOf(cluster.node(0));
+                CacheManager second = managerOf(cluster.node(1))) {
+            Cache<String, String> cutOff = open(first, "cache");
+            Cache<String, String> other = open(second, "cache");
+            Cache<String, String> cleared = open(first, "cleared");
+            Cache<String, String> otherCleared = open(second, "cleared");
+            Set<String> changed = Set.of("removed", "replaced", "bulk");
+            changed.forEach(key -> cutOff.put(key, "old"));
+            cutOff.put("kept", "old");
+            cutOff.putIfAbsent("state", "old");
+            cleared.put("key", "old");
+
+            cluster.isolate(0);
+            List<Runnable> calls = List.of(
+                    () -> cutOff.remove("removed"),
+                    () -> cutOff.get("kept"),
+                    () -> cutOff.putIfAbsent("kept", "new"),
+                    () -> cutOff.put("replaced", "new"),
+                    () -> cutOff.putAll(Map.of("bulk", "new")),
+                    () -> cutOff.replace("state", "old", "new"),
+                    cleared::clear);
+            calls.forEach(call -> assertThatThrownBy(call::run).isInstanceOf(CacheException.class));
+
+            cluster.heal();
+            // The first read that succeeds must not find an old value.
+            assertThat(await().atMost(WAIT)
+                            .ignoreException(CacheException.class)
+                            .until(() -> cutOff.getAll(changed), any -> true))
+                    .isEmpty();
+            await().atMost(WAIT).until(() -> other.getAll(changed).isEmpty() && !otherCleared.containsKey("key"));
+            assertThat(other.getAll(Set.of("kept", "state"))).isEqualTo(Map.of("kept", "old", "state", "old"));
+        }
+    }
+
+    private static CacheManager managerOf(ElastickvNode node) {
+        var properties = new Properties();
+        properties.putAll(Map.of(ElastickvCachingProvider.NODE, node));
+        return new ElastickvCachingProvider().getCacheManager(null, null, properties);
+    }
+
+    private static Cache<String, String> open(CacheManager manager, String name) {
+        return manager.createCache(name, new MutableConfiguration<String, String>());
+    }
+}

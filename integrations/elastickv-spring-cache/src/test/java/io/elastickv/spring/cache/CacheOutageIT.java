@@ -1,0 +1,148 @@
+package io.elastickv.spring.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCacheOptions;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.LocalCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.cache.Cache;
+
+/** Cuts an instance off from the cluster. The request timeout is longer than the test, so no call may wait for it. */
+@Tag("ci")
+@Timeout(150)
+class CacheOutageIT {
+    private static final Duration WAIT = Duration.ofSeconds(60);
+    private static final Map<String, CacheSettings> CACHES = Map.of(
+            "near",
+                    CacheSettings.defaults()
+                            .withNearCache(NearCacheOptions.defaults().withMaxStaleness(Duration.ofHours(1))),
+            "background", CacheSettings.defaults().withBackgroundWrites());
+
+    private static LocalCluster.Builder cluster() {
+        return LocalCluster.builder().shards(2).requestTimeout(Duration.ofMinutes(10));
+    }
+
+    private static ElastickvCacheManager managerOf(ElastickvNode node) {
+        return new ElastickvCacheManager(node, CacheSettings.defaults(), CACHES);
+    }
+
+    @Test
+    void callsFailAtOnceAndFailedChangesLeaveNoOutdatedEntry() {
+        try (LocalCluster cluster = cluster()
+                        .customize((i, node) -> {
+                            if (i == 0) {
+                                node.failFast();
+                            }
+                        })
+                        .startAndAwaitReady();
+                var cutOff = managerOf(cluster.node(0));
+                var other = managerOf(cluster.node(1))) {
+            List<String> names = List.of("plain", "near", "background", "cleared");
+            for (String name : names) {
+                Stream.of("evicted", "replaced", "kept")
+                        .forEach(key -> other.getCache(name).put(key, "old"));
+                await().atMost(WAIT)
+                        .until(() -> cutOff.getCache(name).get("kept") != null
+                                && cutOff.getCache(name).get("replaced") != null
+                                && cutOff.getCache(name).get("evicted") != null);
+            }
+            other.getCache("plain").putIfAbsent("state", "old");
+            other.getCache("plain").putIfAbsent("evicted state", "old");
+            other.getCache("flooded").put("evicted", "old");
+            await().atMost(WAIT)
+                    .until(() -> cutOff.getCache("near").get("kept") != null
+                            && cutOff.nearCacheStatistics("near").orElseThrow().hits() > 0);
+
+            cluster.isolate(0);
+            Cache plain = cutOff.getCache("plain");
+            var plainMap = cluster.node(0).map("plain", Codecs.utf8(), Codecs.utf8());
+            fails(() -> plain.get("kept"));
+            fails(() -> plain.get("kept", () -> "loaded"));
+            fails(() -> plainMap.put("key", "value"));
+            assertThatThrownBy(plain.retrieve("kept")::join).hasCauseInstanceOf(UnavailableException.class);
+            fails(() -> plain.put("state", "new"));
+            fails(() -> plain.evict("evicted state"));
+            for (String name : List.of("plain", "near")) {
+                fails(() -> cutOff.getCache(name).evict("evicted"));
+                fails(() -> cutOff.getCache(name).put("replaced", "new"));
+                fails(() -> cutOff.getCache(name).get("evicted"));
+            }
+            cutOff.getCache("background").evict("evicted");
+            cutOff.getCache("background").put("replaced", "new");
+            fails(cutOff.getCache("cleared")::clear);
+            await().atMost(WAIT).until(() -> cutOff.statistics("background").skippedPuts() == 1);
+            // These are more keys than the cache remembers.
+            Cache flooded = cutOff.getCache("flooded");
+            IntStream.range(0, 1_200).forEach(i -> fails(() -> flooded.evict(i + "x".repeat(900))));
+            fails(() -> flooded.evict("evicted"));
+            assertThat(cutOff.getCache("near").get("kept", String.class)).isEqualTo("old");
+
+            cluster.heal();
+            for (String name : names) {
+                // The first read that succeeds must not find the old value.
+                assertThat(await().atMost(WAIT)
+                                .ignoreException(UnavailableException.class)
+                                .until(
+                                        () -> Optional.ofNullable(
+                                                cutOff.getCache(name).get("evicted")),
+                                        any -> true))
+                        .isEmpty();
+                await().atMost(WAIT)
+                        .until(() -> other.getCache(name).get("evicted") == null
+                                && other.getCache(name).get("replaced") == null);
+            }
+            await().atMost(WAIT)
+                    .until(() -> other.getCache("cleared").get("kept") == null
+                            && other.getCache("flooded").get("evicted") == null
+                            && other.getCache("plain").get("evicted state") == null);
+            assertThat(plain.get("state", String.class)).isEqualTo("old");
+            assertThat(plain.get("kept", String.class)).isEqualTo("old");
+            plain.put("evicted", "new");
+            assertThat(other.getCache("plain").get("evicted", String.class)).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void theEntriesOfAHealthyShardStayInUse() {
+        try (LocalCluster cluster = cluster()
+                        .customize((i, node) -> node.replicationFactor(1))
+                        .startAndAwaitReady();
+                var manager = managerOf(cluster.node(cluster.awaitLeaderOf(0)))) {
+            var map = cluster.node(0).map("spring.cache.plain", Codecs.utf8(), Codecs.bytes());
+            Map<Boolean, List<String>> keys = IntStream.range(0, 40)
+                    .mapToObj(i -> "key" + i)
+                    .collect(Collectors.partitioningBy(key -> cluster.shardOf(map.storeKey(CacheKeys.text(key))) == 0));
+            Cache cache = manager.getCache("plain");
+            keys.get(true).forEach(key -> cache.put(key, "old"));
+
+            cluster.isolate(cluster.awaitLeaderOf(1));
+            keys.get(false).forEach(key -> fails(() -> cache.put(key, "new")));
+            fails(cache::clear);
+
+            // The lock of a load may be in the unavailable shard.
+            keys.get(true)
+                    .forEach(key -> assertThat(cache.get(key, () -> "loaded")).isEqualTo("loaded"));
+            keys.get(true)
+                    .forEach(key -> assertThat(cache.get(key, String.class)).isEqualTo("loaded"));
+        }
+    }
+
+    private static void fails(Runnable call) {
+        assertThatThrownBy(call::run).isInstanceOf(ElastickvException.class);
+    }
+}
