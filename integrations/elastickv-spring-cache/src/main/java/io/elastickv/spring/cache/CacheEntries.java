@@ -184,8 +184,8 @@ final class CacheEntries implements BackgroundWrites.Target {
     }
 
     /** Reports a put that has failed before it could read the old value. */
-    void putFailed(String key) {
-        stale.putFailed(map.storeKey(key));
+    void putFailed(String key, Bytes value) {
+        stale.putFailed(map.storeKey(key), value);
     }
 
     Found read(String key) {
@@ -256,7 +256,7 @@ final class CacheEntries implements BackgroundWrites.Target {
             put(key, value, before);
         } catch (ElastickvException e) {
             if (!(e instanceof InvalidRequestException) && (before == null || holdsCopy(before, key))) {
-                putFailed(key);
+                putFailed(key, value);
             }
             throw e;
         }

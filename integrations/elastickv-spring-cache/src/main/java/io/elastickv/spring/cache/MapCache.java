@@ -130,7 +130,7 @@ final class MapCache implements Cache {
                 writes.write(at, encoded);
             } else {
                 try {
-                    awaitBeforePut(at);
+                    awaitBeforePut(at, encoded);
                     entries.put(at, encoded);
                 } finally {
                     invalidateNear(at);
@@ -139,11 +139,11 @@ final class MapCache implements Cache {
         });
     }
 
-    private void awaitBeforePut(String key) {
+    private void awaitBeforePut(String key, Bytes value) {
         try {
             join(writes.applied(key));
         } catch (UnavailableException e) {
-            entries.putFailed(key);
+            entries.putFailed(key, value);
             throw e;
         }
     }

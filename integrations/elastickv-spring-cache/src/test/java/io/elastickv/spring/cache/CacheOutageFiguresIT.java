@@ -179,6 +179,7 @@ class CacheOutageFiguresIT {
         perSecond(5);
         double uncached = perSecond(5);
         path = "/cached";
+        perSecond(10); // The first requests fill the cache.
         System.out.printf("Requests per second: %.0f uncached, %.0f cached%n", uncached, perSecond(5));
 
         signal("STOP", majority);

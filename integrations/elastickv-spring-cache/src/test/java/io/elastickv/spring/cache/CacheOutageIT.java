@@ -76,6 +76,8 @@ class CacheOutageIT {
             fails(() -> plainMap.put("key", "value"));
             assertThatThrownBy(plain.retrieve("kept")::join).hasCauseInstanceOf(UnavailableException.class);
             fails(() -> plain.put("state", "new"));
+            // This put follows a failed read and changes nothing, so the entry must survive.
+            fails(() -> plain.put("kept", "old"));
             fails(() -> plain.evict("evicted state"));
             for (String name : List.of("plain", "near")) {
                 fails(() -> cutOff.getCache(name).evict("evicted"));

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +38,8 @@ import org.slf4j.LoggerFactory;
 final class StaleSlots implements StaleEntries {
     private static final Logger LOG = LoggerFactory.getLogger(StaleSlots.class);
 
-    /** Limits the keys of the failed removals, which matter only for state. */
-    static final int MAX_KEY_BYTES = 1 << 20;
+    /** Limits the keys of the failed removals, and separately those of the failed puts. */
+    private static final int MAX_KEY_BYTES = 1 << 20;
 
     private static final int BYTES_PER_KEY = 100;
     private static final int SLOTS_PER_REPAIR = 32;
@@ -82,6 +83,13 @@ final class StaleSlots implements StaleEntries {
     @GuardedBy("this")
     private int keyBytes;
 
+    /** The digests of the values of failed puts. Most such puts follow a failed read, and would change nothing. */
+    @GuardedBy("this")
+    private final Map<Integer, Map<Bytes, UUID>> putValues = new HashMap<>();
+
+    @GuardedBy("this")
+    private int putBytes;
+
     /** The running repairs, whose ranges do not overlap. */
     @GuardedBy("this")
     private final List<Repair> running = new ArrayList<>();
@@ -98,9 +106,31 @@ final class StaleSlots implements StaleEntries {
     }
 
     @Override
-    public void putFailed(Bytes key) {
+    public synchronized void putFailed(Bytes key) {
         int slot = KeySlot.of(key);
+        Map<Bytes, UUID> ofSlot = putValues.get(slot);
+        if (ofSlot != null && ofSlot.remove(key) != null) {
+            putBytes -= sizeOf(key);
+        }
         mark(slot, slot + 1);
+    }
+
+    @Override
+    public void putFailed(Bytes key, Bytes value) {
+        UUID digest = digestOf(value);
+        synchronized (this) {
+            putFailed(key);
+            if (putBytes + sizeOf(key) <= MAX_KEY_BYTES) {
+                putValues
+                        .computeIfAbsent(KeySlot.of(key), any -> new HashMap<>())
+                        .put(key, digest);
+                putBytes += sizeOf(key);
+            }
+        }
+    }
+
+    private static UUID digestOf(Bytes value) {
+        return UUID.nameUUIDFromBytes(value.toByteArray());
     }
 
     @Override
@@ -117,7 +147,7 @@ final class StaleSlots implements StaleEntries {
                         map);
             }
         }
-        mark(slot, slot + 1);
+        putFailed(key);
     }
 
     @Override
@@ -164,7 +194,15 @@ final class StaleSlots implements StaleEntries {
     @Override
     public boolean contains(Bytes key, Bytes value) {
         int slot = KeySlot.of(key);
-        return isMarked(slot) && (removesState(slot, key) || !isState.test(value));
+        return isMarked(slot) && (removesState(slot, key) || !(isState.test(value) || isCurrent(slot, key, value)));
+    }
+
+    private boolean isCurrent(int slot, Bytes key, Bytes value) {
+        UUID wanted;
+        synchronized (this) {
+            wanted = putValues.getOrDefault(slot, Map.of()).get(key);
+        }
+        return wanted != null && wanted.equals(digestOf(value));
     }
 
     private boolean isMarked(int slot) {
@@ -301,6 +339,10 @@ final class StaleSlots implements StaleEntries {
                 keyBytes -= sizeOf(key);
             }
             removedKeys.remove(slot);
+            for (Bytes key : putValues.getOrDefault(slot, Map.of()).keySet()) {
+                putBytes -= sizeOf(key);
+            }
+            putValues.remove(slot);
         }
         if (marked.isEmpty()) {
             settled.complete(true);

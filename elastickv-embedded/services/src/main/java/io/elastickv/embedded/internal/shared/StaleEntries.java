@@ -15,6 +15,9 @@ public interface StaleEntries {
     /** Reports that a new value may not have been stored. The old value is removed unless it is state. */
     default void putFailed(Bytes key) {}
 
+    /** Like {@link #putFailed(Bytes)}, but an entry that already has the new value may stay. */
+    default void putFailed(Bytes key, Bytes value) {}
+
     /** Reports that an entry may not have been removed. */
     default void removalFailed(Bytes key) {}
 
