@@ -183,6 +183,11 @@ final class CacheEntries implements BackgroundWrites.Target {
         }
     }
 
+    /** Returns whether the removal of an application's key has failed, and is still outstanding. */
+    boolean isRemoved(Object key) {
+        return !stale.isEmpty() && stale.isRemoved(map.storeKey(keyOf(key)));
+    }
+
     /** Reports a put that has failed before it could read the old value. */
     void putFailed(String key, Bytes value) {
         stale.putFailed(map.storeKey(key), value);

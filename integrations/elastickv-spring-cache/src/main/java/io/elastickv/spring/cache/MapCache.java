@@ -275,12 +275,15 @@ final class MapCache implements Cache {
     }
 
     /**
-     * Returns the value that a key will have once the unfinished background writes are applied. Returns null if no such
-     * write affects the key.
+     * Returns the value that a key will have once the unfinished background writes and failed removals are applied.
+     * Returns null if no such write affects the key.
      */
     private @Nullable Found pending(Object key) {
         var pending = writes.isIdle() ? null : writes.pending(entries.keyOf(key));
-        return pending == null ? null : entries.decode(pending.value(), 0);
+        if (pending != null) {
+            return entries.decode(pending.value(), 0);
+        }
+        return entries.isRemoved(key) ? CacheEntries.ABSENT : null;
     }
 
     private Found counted(Found found) {

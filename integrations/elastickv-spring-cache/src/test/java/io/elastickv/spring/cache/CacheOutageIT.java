@@ -82,7 +82,8 @@ class CacheOutageIT {
             for (String name : List.of("plain", "near")) {
                 fails(() -> cutOff.getCache(name).evict("evicted"));
                 fails(() -> cutOff.getCache(name).put("replaced", "new"));
-                fails(() -> cutOff.getCache(name).get("evicted"));
+                assertThat(cutOff.getCache(name).get("evicted")).isNull();
+                fails(() -> cutOff.getCache(name).get("replaced"));
             }
             cutOff.getCache("background").evict("evicted");
             cutOff.getCache("background").put("replaced", "new");
@@ -101,7 +102,7 @@ class CacheOutageIT {
                                 .ignoreException(UnavailableException.class)
                                 .until(
                                         () -> Optional.ofNullable(
-                                                cutOff.getCache(name).get("evicted")),
+                                                cutOff.getCache(name).get("replaced")),
                                         any -> true))
                         .isEmpty();
                 await().atMost(WAIT)

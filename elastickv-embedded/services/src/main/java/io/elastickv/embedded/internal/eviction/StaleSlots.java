@@ -197,6 +197,11 @@ final class StaleSlots implements StaleEntries {
         return isMarked(slot) && (removesState(slot, key) || !(isState.test(value) || isCurrent(slot, key, value)));
     }
 
+    @Override
+    public boolean isRemoved(Bytes key) {
+        return removesState(KeySlot.of(key), key);
+    }
+
     private boolean isCurrent(int slot, Bytes key, Bytes value) {
         UUID wanted;
         synchronized (this) {

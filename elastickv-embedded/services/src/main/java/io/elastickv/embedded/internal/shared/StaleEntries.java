@@ -29,6 +29,11 @@ public interface StaleEntries {
         return true;
     }
 
+    /** Returns whether a failed removal or clear of the key is still outstanding. */
+    default boolean isRemoved(Bytes key) {
+        return false;
+    }
+
     /** Returns whether a stored entry is waiting for its removal. */
     default boolean contains(Bytes key, Bytes value) {
         return false;
