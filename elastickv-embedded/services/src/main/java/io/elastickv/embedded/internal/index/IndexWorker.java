@@ -72,6 +72,7 @@ final class IndexWorker {
     /** Whether the index gives way before the node evicts entries or refuses writes. */
     volatile boolean optional;
 
+    private volatile boolean dropped;
     private volatile boolean wasComplete;
     private volatile boolean wanted;
     private volatile boolean lacksRoom;
@@ -106,7 +107,7 @@ final class IndexWorker {
 
     private synchronized @Nullable ReplicaIndex open(ShardEndpoint replica) {
         ShardStateMachine machine = replica.stateMachine();
-        if (!replicas.containsKey(machine) && !isPausing()) {
+        if (!replicas.containsKey(machine) && !isPausing() && !dropped) {
             ReplicaIndex index = new ReplicaIndex(machine, definition.prefix, freeBacklogBytes, this::wakeSoon);
             Map<ShardStateMachine, ReplicaIndex> more = new LinkedHashMap<>(replicas);
             more.put(machine, index);
@@ -125,6 +126,16 @@ final class IndexWorker {
                 current.stream().map(ShardEndpoint::stateMachine).collect(Collectors.toSet());
         retain((machine, index) -> kept.contains(machine));
         current.forEach(this::indexOf);
+    }
+
+    /** Frees the indexes of all replicas for good. */
+    void drop() {
+        dropped = true;
+        follow(List.of());
+    }
+
+    boolean isDropped() {
+        return dropped;
     }
 
     private void retain(BiPredicate<ShardStateMachine, ReplicaIndex> kept) {
