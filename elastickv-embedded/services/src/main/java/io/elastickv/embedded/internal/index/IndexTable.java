@@ -55,6 +55,10 @@ final class IndexTable implements KeyTree.Pages {
         this.prefix = prefix;
     }
 
+    boolean isEmpty() {
+        return entries.size() == 0;
+    }
+
     boolean hasEntryWithSeveralTerms() {
         return rows.size() > entries.size() - failures.size();
     }

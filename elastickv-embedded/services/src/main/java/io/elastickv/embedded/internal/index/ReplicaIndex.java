@@ -2,9 +2,11 @@ package io.elastickv.embedded.internal.index;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.index.IndexProtocol.Status;
+import io.elastickv.embedded.internal.shard.AppliedState;
 import io.elastickv.embedded.internal.shard.MapChanges;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -52,6 +54,7 @@ final class ReplicaIndex {
     private final StoredBytes.Account whenBuilt = StoredBytes.HEAP.open();
     private final AtomicReference<byte @Nullable []> lastFailedKey = new AtomicReference<>();
     private volatile boolean retrying;
+    private boolean skippedEmptySlots;
     private long takenSequence;
     private int stepsLeft;
     private volatile long appliedSequence;
@@ -145,7 +148,9 @@ final class ReplicaIndex {
     MapChanges.@Nullable Written next() {
         while (!closed && (!work.isEmpty() || (stepsLeft > 0 && hasStaleKeys()))) {
             MapChanges.Change change = work.poll();
-            if (change == null) {
+            if (change == null && !skippedEmptySlots) {
+                skipEmptySlots();
+            } else if (change == null) {
                 listStaleKeys();
             } else if (change instanceof MapChanges.StaleRange range) {
                 staleRanges.add(range);
@@ -197,6 +202,31 @@ final class ReplicaIndex {
 
     private boolean hasStaleKeys() {
         return !staleRanges.isEmpty() || !staleSlots.isEmpty();
+    }
+
+    /**
+     * Spares the first build the slots in which the map has no keys. A key that arrives in such a slot later is noted
+     * as a change. If the table has entries, any stale slot may have lost keys, and must be read.
+     */
+    private void skipEmptySlots() {
+        skippedEmptySlots = true;
+        if (table.isEmpty()) {
+            staleSlots.and(machine.read(this::occupiedSlots));
+        }
+    }
+
+    private BitSet occupiedSlots(AppliedState state) {
+        ShardStore store = state.store;
+        BitSet occupied = new BitSet();
+        for (SlotRange range : state.owned.ranges()) {
+            for (int slot = store.nextSlot(range.first(), prefix);
+                    slot <= range.last();
+                    slot = store.nextSlot(slot + 1, prefix)) {
+                occupied.set(slot);
+            }
+            store.checkKept(range.last());
+        }
+        return occupied;
     }
 
     /** Queues the first keys of a stale range that are in the store or in the table. */
