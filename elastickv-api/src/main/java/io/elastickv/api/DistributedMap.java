@@ -352,7 +352,7 @@ public interface DistributedMap<K, V> {
     /**
      * Declares an index with at most one term per entry. Declare the index on every instance when the instance starts.
      * This method sends no request: the node indexes its replicas in the background, and keeps the index until the node
-     * is closed. Declaring the same index again reuses it.
+     * is closed or the index is {@linkplain MapIndex#drop dropped}. Declaring the same index again reuses it.
      *
      * @param <T> the type of the terms
      * @param name the name of the index within this map, of 1 to 256 characters

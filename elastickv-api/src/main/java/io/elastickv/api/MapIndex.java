@@ -218,6 +218,20 @@ public interface MapIndex<K, V, T> extends Iterable<Map.Entry<K, V>> {
      */
     long delete();
 
+    /**
+     * Drops the whole index on this node, whatever the conditions of this query, and frees its memory. The entries of
+     * the map remain. Like the declaration, this method sends no request, so call it on every instance that has
+     * declared the index. Dropping an index twice has no further effect.
+     *
+     * <p>All queries that stem from earlier declarations on this node then fail with an
+     * {@link InvalidRequestException}. A new declaration builds the index again.
+     *
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default void drop() {
+        throw new UnsupportedOperationException("drop");
+    }
+
     /** {@return an iterator that reads page by page, needs no closing, and can continue after an exception} */
     @Override
     Iterator<Map.Entry<K, V>> iterator();

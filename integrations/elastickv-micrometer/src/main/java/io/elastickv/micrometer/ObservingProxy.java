@@ -107,6 +107,7 @@ record ObservingProxy(
             "name",
             "storeKey",
             "markOptional",
+            "drop",
             "register",
             "registerTransaction",
             "subscribe",

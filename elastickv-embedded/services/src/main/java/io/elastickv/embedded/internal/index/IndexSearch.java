@@ -7,6 +7,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.client.call.ShardCalls;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.query.Query;
@@ -114,6 +115,9 @@ final class IndexSearch {
     }
 
     private void askNext() {
+        if (index.worker().isDropped()) {
+            throw ApiMapping.invalid(id + ": The index has been dropped on this node. Declare the index again.");
+        }
         if (open.isEmpty()) {
             result.complete(Matches.merge(query, parts));
             return;

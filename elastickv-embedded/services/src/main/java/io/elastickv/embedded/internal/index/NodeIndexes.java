@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.index;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.MapIndex;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
@@ -57,7 +58,13 @@ public final class NodeIndexes {
             DoubleSupplier heapUse) {}
 
     /** What a node keeps for each index. All indexes share the permits for asynchronous queries. */
-    record Declared(Host host, IndexWorker worker, IndexScans scans, PeerFunctions peers, Semaphore asyncQueries) {}
+    record Declared(
+            NodeIndexes owner,
+            Host host,
+            IndexWorker worker,
+            IndexScans scans,
+            PeerFunctions peers,
+            Semaphore asyncQueries) {}
 
     private final Host host;
     private final Map<IndexId, Declared> byId = new ConcurrentHashMap<>();
@@ -65,6 +72,9 @@ public final class NodeIndexes {
     private final AtomicLong freeBacklogBytes = new AtomicLong(IndexWorker.BACKLOG_BYTES);
     private final Semaphore asyncQueries = new Semaphore((int) (MemoryLimits.HERE.pendingBytes() >> 16));
     private final HeapAccount served = HeapAccount.open(HeapUse.REQUESTS, MemoryLimits.HERE.forwardedBytes() / 4);
+
+    @GuardedBy("this")
+    private boolean reviewing;
 
     public NodeIndexes(Host host) {
         this.host = host;
@@ -90,10 +100,12 @@ public final class NodeIndexes {
                         .filter(id -> id.map().equals(definition.id.map()))
                         .count()
                 >= MAX_INDEXES_PER_MAP) {
-            throw ApiMapping.invalid(definition.id + ": The map already has " + MAX_INDEXES_PER_MAP
-                    + " indexes on this node, counting each version of a function. Declare each index once.");
+            throw ApiMapping.invalid(
+                    definition.id + ": The map already has " + MAX_INDEXES_PER_MAP
+                            + " indexes on this node, counting each version of a function. Declare each index once, and drop unused indexes.");
         }
         Declared added = new Declared(
+                this,
                 host,
                 new IndexWorker(definition, host, freeBacklogBytes),
                 new IndexScans(definition, host),
@@ -101,12 +113,22 @@ public final class NodeIndexes {
                 asyncQueries);
         byId.put(definition.id, added);
         all.add(added);
-        if (all.size() == 1) {
+        if (!reviewing) {
+            reviewing = true;
             review();
         } else {
             added.worker.follow(replicas());
         }
         return added;
+    }
+
+    /** Stops maintaining an index. A later declaration with the same ID is not affected. */
+    void drop(IndexId id, Declared index) {
+        synchronized (this) {
+            byId.remove(id, index);
+            all.remove(index);
+        }
+        index.worker.drop();
     }
 
     private List<ShardEndpoint> replicas() {

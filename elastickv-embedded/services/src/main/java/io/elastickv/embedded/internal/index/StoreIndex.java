@@ -199,6 +199,11 @@ final class StoreIndex<T, K, V> implements MapIndex<K, V, T>, IndexLookup<K> {
     }
 
     @Override
+    public void drop() {
+        declared.owner().drop(definition.id, declared);
+    }
+
+    @Override
     public void markOptional() {
         declared.worker().optional = true;
     }
