@@ -281,8 +281,9 @@ public interface ClusterAdmin {
 
     /**
      * Lists the queues, sets, sorted sets and topics with their sizes. A queue is listed from its first message until
-     * the queue is cleared, a set while the set has elements, and a topic while the topic has subscribers. The list is
-     * not a consistent snapshot. The cost depends on the number of collections, but not on their sizes.
+     * the queue is cleared or has been empty and without consumers for some minutes, a set while the set has elements,
+     * and a topic while the topic has subscribers. The list is not a consistent snapshot. The cost depends on the
+     * number of collections, but not on their sizes.
      *
      * <p>The subscribers of a topic are counted on the nodes that answer in time. Each node reports its first 2,000
      * topics, and omits names of more than 1,024 characters.

@@ -43,6 +43,7 @@ import io.elastickv.embedded.internal.node.replica.Evictor;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.node.replica.SessionKeeper;
 import io.elastickv.embedded.internal.queue.NodeQueues;
+import io.elastickv.embedded.internal.queue.QueueSweeper;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.set.Sets;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -309,8 +310,8 @@ public final class NodeServices {
     }
 
     /**
-     * Schedules the periodic tasks, which remove expired keys, sessions, exports and unused pages, and resolve overdue
-     * transactions.
+     * Schedules the periodic tasks, which remove expired keys, sessions, exports, unused pages and empty queues, and
+     * resolve overdue transactions.
      *
      * @param open returns whether the node serves requests
      */
@@ -334,9 +335,20 @@ public final class NodeServices {
                         .toList());
             }
         });
+        QueueSweeper emptyQueues = new QueueSweeper(store, threads.readers());
+        threads.every(QueueSweeper.PERIOD_MILLIS, () -> {
+            if (open.getAsBoolean()) {
+                emptyQueues.sweep(shards.stream().map(NodeServices::swept).toList());
+            }
+        });
         threads.everyUnlessIdle(EXPORT_EXPIRY_MILLIS, backups::expire);
         threads.every(Resolver.PERIOD_MILLIS, () -> shards.forEach(this::settle));
         threads.every(SessionExpiry.CHECK_MILLIS, () -> shards.forEach(this::checkLeases));
+    }
+
+    private static QueueSweeper.Shard swept(LocalShard host) {
+        return new QueueSweeper.Shard(
+                host.stateMachine(), host.loop()::executeUnlessEnded, host::isLeader, host.group()::clockMillis);
     }
 
     private void checkLeases(LocalShard host) {

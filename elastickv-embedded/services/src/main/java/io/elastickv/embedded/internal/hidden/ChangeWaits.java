@@ -51,6 +51,10 @@ final class ChangeWaits {
      */
     private static final int MAX_EXTRA_CANCELLED = 1_024;
 
+    /** A wait set of this age is replaced if it has any cancelled wait, which would keep an empty queue stored. */
+    private static final long MAX_AGE_WITH_CANCELLED_NANOS =
+            Duration.ofMinutes(4).toNanos();
+
     private record Subject(Bytes key, long version) {}
 
     /** All callers that wait for the same version of the same key. */
@@ -70,6 +74,7 @@ final class ChangeWaits {
     /** The waits in consecutive slots that probably belong to one shard. */
     private final class WaitSet {
         final long id = store.scheduler().randomId();
+        final long createdNanos = store.nanoTime();
         final int firstSlot;
         final int lastSlot;
         final Map<Long, Wait> byTicket = new LinkedHashMap<>();
@@ -237,6 +242,10 @@ final class ChangeWaits {
         }
         if (!answer.known() || answer.lastSlot() < set.lastSlot) {
             replace(set, Math.min(answer.lastSlot(), set.lastSlot), Backoff.RESEND.firstNanos(), effects);
+            return;
+        }
+        if (set.cancelled > 0 && store.nanoTime() - set.createdNanos > MAX_AGE_WITH_CANCELLED_NANOS) {
+            replace(set, set.lastSlot, 0, effects);
             return;
         }
         if (query.isPoll()) {

@@ -120,6 +120,12 @@ public final class KeyWaits {
         set.keys.add(awaited);
     }
 
+    /** Returns whether a node waits for a key. A wait that was cancelled in the last minutes may still count. */
+    public boolean isAwaited(int slot, byte[] key, long nowMillis) {
+        dropIdleSets(nowMillis);
+        return byKey.get(slot, key) != null;
+    }
+
     /** Reports that the current command has written or removed a key. */
     public void changed(int slot, byte[] key) {
         if (byKey.isEmpty()) {

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.client.StoreRange;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shared.Directory;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.nio.ByteBuffer;
@@ -169,6 +170,11 @@ public final class QueueKeys {
 
     long idOf(Bytes key) {
         return ByteBuffer.wrap(HiddenKeys.nameOf(key)).getLong(prefix.length + 1);
+    }
+
+    /** Returns the interval of all keys of the queue, which excludes the directory entry. */
+    public KeyInterval interval() {
+        return KeyInterval.withPrefix(UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.QUEUE, slot, prefix)));
     }
 
     public KeyRange<Bytes, VersionedValue> everything(Store store) {
