@@ -21,6 +21,11 @@ public final class SimulatedBuilder {
         builder.snapshotBytesPerSecond(bytesPerSecond);
     }
 
+    /** Makes a light load fill and reuse the log within minutes, as a heavy load does with the default sizes. */
+    public static void withMediumLog(Elastickv builder) {
+        builder.checkpoints(64 << 10, 512 << 10);
+    }
+
     /** Makes the node discard its log entries after a few writes. */
     public static void withSmallLog(Elastickv builder) {
         builder.segmentBytes(8 << 10).checkpoints(1 << 10, 8 << 10);
