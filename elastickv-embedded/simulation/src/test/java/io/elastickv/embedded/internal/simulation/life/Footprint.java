@@ -56,6 +56,8 @@ record Footprint(Map<String, Long> heapByField, long storedBytes, long diskBytes
     /** Returns all amounts by name. The heap appears once for each field, so that a small leak stands out. */
     private Map<String, Long> amounts() {
         Map<String, Long> amounts = new TreeMap<>(heapByField);
+        // This cache holds at most 2,048 keys for each replica, but needs more than four hours to fill.
+        amounts.keySet().removeIf(field -> field.contains(".AbsentKeys"));
         amounts.putAll(Map.of(STORED, storedBytes, DISK, diskBytes, MEETING_PLACE, meetingPlaceBytes));
         return amounts;
     }
