@@ -53,7 +53,7 @@ final class HeapCensus {
 
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Deque<Found> open = new ArrayDeque<>();
-    private final Map<Field, Long> bytes = new IdentityHashMap<>();
+    private final Map<Field, Long> bytes = new HashMap<>();
 
     private HeapCensus() {}
 
@@ -73,7 +73,8 @@ final class HeapCensus {
     }
 
     private static boolean isOfNode(Class<?> type) {
-        return type.getName().startsWith("io.elastickv.") && type.getPackage() != Life.class.getPackage();
+        return type.getName().startsWith("io.elastickv.")
+                && !type.getPackageName().equals(Life.class.getPackageName());
     }
 
     private void follow(Object root) {

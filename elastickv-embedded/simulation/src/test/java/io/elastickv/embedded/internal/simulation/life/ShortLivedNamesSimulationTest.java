@@ -44,11 +44,12 @@ class ShortLivedNamesSimulationTest {
                 List.of("awaited", "ready", "received", "dead")
                         .forEach(name -> queue(node, name).enqueue(name));
                 queue(node, "delayed").enqueue("delayed", Duration.ofHours(1));
-                queue(node, "received")
-                        .withVisibilityTimeout(Duration.ofHours(1))
-                        .receive(PATIENCE)
-                        .orElseThrow();
-                queue(node, "dead").withMaxDeliveries(1).receive(PATIENCE).orElseThrow();
+                assertThat(queue(node, "received")
+                                .withVisibilityTimeout(Duration.ofHours(1))
+                                .receive(PATIENCE))
+                        .isPresent();
+                assertThat(queue(node, "dead").withMaxDeliveries(1).receive(PATIENCE))
+                        .isPresent();
                 queue(node, "deduplicating")
                         .enqueue("once", EnqueueOptions.defaults().deduplicate("key", Duration.ofHours(1)));
                 queue(node, "deduplicating").receive(PATIENCE).orElseThrow().acknowledge();
