@@ -79,7 +79,8 @@ final class CrowdedShop {
                     default -> throw new IllegalArgumentException(request);
                 }
                 System.out.println("done " + request + " " + shop.outcomes + " "
-                        + node.statistics().heapAccounts());
+                        + node.statistics().heapAccounts() + " "
+                        + node.statistics().memory());
             }
         } catch (RuntimeException e) {
             e.printStackTrace();
@@ -153,6 +154,9 @@ final class CrowdedShop {
             Throwable cause = failure instanceof ElastickvException || failure == null ? failure : failure.getCause();
             if (failure != null && !(cause instanceof ElastickvException)) {
                 throw new IllegalStateException(load + " has failed", failure);
+            }
+            if (cause != null && !(cause instanceof OverloadedException)) {
+                System.out.println(load + " has failed: " + cause);
             }
             return count(
                     load + (cause == null ? " ok" : cause instanceof OverloadedException ? " refused" : " failed"));
