@@ -104,6 +104,11 @@ public final class ReserveFile {
         }
     }
 
+    /** Records that the node has freed space of its own, which the file may take even from a nearly full disk. */
+    public synchronized void claim(long freedBytes) {
+        lentBytes += freedBytes;
+    }
+
     /** Extends the file one step toward {@code targetBytes}, and leaves {@code sparedBytes} to other programs. */
     public synchronized void grow(long targetBytes, long sparedBytes) {
         if (file == null || bytes >= targetBytes) {

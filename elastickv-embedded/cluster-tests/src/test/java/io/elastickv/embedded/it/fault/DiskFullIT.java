@@ -150,6 +150,7 @@ final class DiskFullIT {
     }
 
     @Test
+    @Tag("extended")
     void nodesThatFillTogetherRefuseOnlyWritesThatAddData() {
         try (LocalCluster cluster = start(40, 40, 40)) {
             int keys = fillWithData(cluster.store(0));

@@ -89,7 +89,10 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
 
     /** Returns up to which size one large entry may exceed {@link #logShareBytes}. */
     public long logMostBytes() {
-        return Math.max(logRoomBytes(), admitsSmallEntries() ? logShareBytes() + SMALL_ENTRY_BYTES : 0);
+        // Waiting would not help while the log is as short as it gets, so one entry may then use a part of the margin.
+        long beyondCheckpoint = slackBytes() - logBytes + marginBytes() - ReserveFile.LEAST_BYTES;
+        long single = Math.max(logShareBytes() + SMALL_ENTRY_BYTES, isLogTooLarge() ? 0 : beyondCheckpoint);
+        return Math.max(logRoomBytes(), admitsSmallEntries() ? single : 0);
     }
 
     /**
@@ -109,8 +112,7 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
             return 0;
         }
         // A large log cannot stand in for the room of a checkpoint, because only a checkpoint releases the log.
-        return ReserveFile.LEAST_BYTES
-                + marginBytes() / 4
+        return marginBytes()
                 + Math.max(0, dataBytes + largestBytes - checkpointBytes)
                 + Math.max(0, leastLogBytes() - logBytes);
     }

@@ -39,6 +39,7 @@ final class DiskKeeper {
     private long writtenBytes;
     private long segmentBytes = Long.MAX_VALUE;
     private long marginBytes;
+    private long ownBytes;
     private boolean full;
     private boolean measuredFull;
 
@@ -73,6 +74,11 @@ final class DiskKeeper {
         DiskBudget budget = measure(replicas, space.freeBytes());
         marginBytes = budget.marginBytes();
         limitLog(budget);
+        long own = budget.logBytes() + budget.checkpointBytes();
+        if (reserve.bytes() > 0 && own < ownBytes) {
+            reserve.claim(ownBytes - own);
+        }
+        ownBytes = own;
         long wanted = budget.reserveBytes(reserve.bytes() > 0);
         if (!reserve.release(reserve.bytes(), wanted) && !writing) {
             reserve.grow(wanted, marginBytes);
