@@ -66,12 +66,6 @@ public final class Outbox {
     private long nextFrame = 1;
 
     @GuardedBy("this")
-    private int bytes;
-
-    @GuardedBy("this")
-    private long largeBytes;
-
-    @GuardedBy("this")
     private int jgroupsBytes;
 
     public Outbox(int headerBytes, int maxBytes) {
