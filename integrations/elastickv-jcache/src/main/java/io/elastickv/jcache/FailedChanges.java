@@ -58,17 +58,13 @@ final class FailedChanges {
         return run(change, () -> keys.filter(this::mayExist).map(map::storeKey).forEach(stale::putFailed));
     }
 
-    <T extends @Nullable Object> T removing(Stream<Bytes> keys, Supplier<T> removal) {
-        return run(removal, () -> keys.map(map::storeKey).forEach(stale::removalFailed));
-    }
-
     void clearing(Runnable clear) {
         run(
                 () -> {
                     clear.run();
                     return true;
                 },
-                stale::clearFailed);
+                stale::allFailed);
     }
 
     private static <T extends @Nullable Object> T run(Supplier<T> change, Runnable onFailure) {

@@ -183,6 +183,11 @@ final class CacheEntries implements BackgroundWrites.Target {
         }
     }
 
+    /** Reports that a blocking eviction has failed. */
+    void outdated(String key) {
+        stale.putFailed(map.storeKey(key));
+    }
+
     /** Returns whether the removal of an application's key has failed, and is still outstanding. */
     boolean isRemoved(Object key) {
         return !stale.isEmpty() && stale.isRemoved(map.storeKey(keyOf(key)));

@@ -188,7 +188,7 @@ final class MapCache implements Cache {
             join(writes.applied(at));
             return entries.remove(at);
         } catch (ElastickvException e) {
-            entries.failed(at);
+            entries.outdated(at);
             throw e;
         } finally {
             invalidateNear(at);
@@ -226,7 +226,7 @@ final class MapCache implements Cache {
                 join(writes.allApplied());
                 entries.clear();
             } catch (ElastickvException e) {
-                entries.failed(null);
+                entries.stale.allFailed();
                 throw e;
             } finally {
                 if (near != null) {

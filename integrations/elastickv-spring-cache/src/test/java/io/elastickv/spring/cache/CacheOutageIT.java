@@ -62,7 +62,7 @@ class CacheOutageIT {
                                 && cutOff.getCache(name).get("evicted") != null);
             }
             other.getCache("plain").putIfAbsent("state", "old");
-            other.getCache("plain").putIfAbsent("evicted state", "old");
+            other.getCache("plain").putIfAbsent("other state", "old");
             other.getCache("flooded").put("evicted", "old");
             await().atMost(WAIT)
                     .until(() -> cutOff.getCache("near").get("kept") != null
@@ -78,18 +78,19 @@ class CacheOutageIT {
             fails(() -> plain.put("state", "new"));
             // This put follows a failed read and changes nothing, so the entry must survive.
             fails(() -> plain.put("kept", "old"));
-            fails(() -> plain.evict("evicted state"));
+            fails(() -> plain.evict("other state"));
             for (String name : List.of("plain", "near")) {
                 fails(() -> cutOff.getCache(name).evict("evicted"));
                 fails(() -> cutOff.getCache(name).put("replaced", "new"));
-                assertThat(cutOff.getCache(name).get("evicted")).isNull();
+                fails(() -> cutOff.getCache(name).get("evicted"));
                 fails(() -> cutOff.getCache(name).get("replaced"));
             }
             cutOff.getCache("background").evict("evicted");
             cutOff.getCache("background").put("replaced", "new");
             fails(cutOff.getCache("cleared")::clear);
             await().atMost(WAIT).until(() -> cutOff.statistics("background").skippedPuts() == 1);
-            // These are more keys than the cache remembers.
+            other.getCache("cleared").putIfAbsent("later state", "new");
+
             Cache flooded = cutOff.getCache("flooded");
             IntStream.range(0, 1_200).forEach(i -> fails(() -> flooded.evict(i + "x".repeat(900))));
             fails(() -> flooded.evict("evicted"));
@@ -111,8 +112,11 @@ class CacheOutageIT {
             }
             await().atMost(WAIT)
                     .until(() -> other.getCache("cleared").get("kept") == null
-                            && other.getCache("flooded").get("evicted") == null
-                            && other.getCache("plain").get("evicted state") == null);
+                            && other.getCache("flooded").get("evicted") == null);
+            // A read on the instance that was cut off waits for the removals from the key's slot.
+            assertThat(plain.get("other state", String.class)).isEqualTo("old");
+            assertThat(cutOff.getCache("cleared").get("later state", String.class))
+                    .isEqualTo("new");
             assertThat(plain.get("state", String.class)).isEqualTo("old");
             assertThat(plain.get("kept", String.class)).isEqualTo("old");
             plain.put("evicted", "new");

@@ -136,6 +136,9 @@ public final class OutageDetector {
         if (router.isShutDown()) {
             return;
         }
+        if (router.table() != null && !router.isHeld() && !router.gate().isStarting()) {
+            callHasFailed = false;
+        }
         boolean probing = true;
         try {
             probing = check(router.scheduler().nanoTime());

@@ -11,9 +11,10 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.shared.StaleEntries;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -30,15 +31,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link StaleEntries} with one bit per slot, so that an outage of any length needs the same memory. A
- * repair removes all copies from a marked slot, because a cache may lose any copy. State is removed only if the
- * application has tried to remove it.
+ * repair removes all copies from a marked slot, because a cache may lose any copy. State is removed only after a failed
+ * background write, whose caller got no exception.
  *
  * <p>A slot stays marked until a repair has succeeded that began after the slot's last failure.
  */
 final class StaleSlots implements StaleEntries {
     private static final Logger LOG = LoggerFactory.getLogger(StaleSlots.class);
 
-    /** Limits the keys of the failed removals, and separately those of the failed puts. */
+    /** Limits the keys of the failed puts. */
     private static final int MAX_KEY_BYTES = 1 << 20;
 
     private static final int BYTES_PER_KEY = 100;
@@ -65,7 +66,6 @@ final class StaleSlots implements StaleEntries {
     private final String map;
     private final String markers;
     private final Predicate<Bytes> isState;
-    private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
 
     /** Completes when no slot is marked, and is then replaced by the next failure. */
     private volatile CompletableFuture<Boolean> settled = completedFuture(true);
@@ -80,8 +80,8 @@ final class StaleSlots implements StaleEntries {
     @GuardedBy("this")
     private final Map<Integer, Set<Bytes>> removedKeys = new HashMap<>();
 
-    @GuardedBy("this")
-    private int keyBytes;
+    private final HeapAccount keyBytes =
+            HeapAccount.open(HeapUse.REQUESTS, Math.min(32 << 20, HeapBudget.HEAP_BYTES / 8));
 
     /** The digests of the values of failed puts. Most such puts follow a failed read, and would change nothing. */
     @GuardedBy("this")
@@ -137,17 +137,19 @@ final class StaleSlots implements StaleEntries {
     public synchronized void removalFailed(Bytes key) {
         int slot = KeySlot.of(key);
         if (!removesState(slot, key)) {
-            if (keyBytes + sizeOf(key) <= MAX_KEY_BYTES) {
+            if (keyBytes.tryAdd(sizeOf(key))) {
                 removedKeys.computeIfAbsent(slot, any -> new HashSet<>()).add(key);
-                keyBytes += sizeOf(key);
-            } else if (warnings.tryAcquire(store.nanoTime())) {
-                LOG.warn(
-                        "Very many removals from the cache {} have failed. The outdated copies will be removed, but"
-                                + " entries that are state may remain. Repeat their removal after the outage.",
-                        map);
+            } else {
+                LOG.warn("The cache {} will be cleared, because too many background writes have failed.", map);
+                clearFailed();
             }
         }
         putFailed(key);
+    }
+
+    @Override
+    public void allFailed() {
+        mark(0, KeySlot.COUNT);
     }
 
     @Override
@@ -341,7 +343,7 @@ final class StaleSlots implements StaleEntries {
         cleared.andNot(repair.settles);
         for (int slot : repair.settles.stream().toArray()) {
             for (Bytes key : removedKeys.getOrDefault(slot, Set.of())) {
-                keyBytes -= sizeOf(key);
+                keyBytes.add(-sizeOf(key));
             }
             removedKeys.remove(slot);
             for (Bytes key : putValues.getOrDefault(slot, Map.of()).keySet()) {
@@ -364,6 +366,12 @@ final class StaleSlots implements StaleEntries {
             }
         }
         if (!isEmpty()) {
+            synchronized (this) {
+                // A cache that is opened later knows nothing of these removals, which could delete its new state.
+                cleared.clear();
+                removedKeys.clear();
+                keyBytes.set(0);
+            }
             LOG.warn(
                     "The cache {} is closed before it could remove the entries whose changes have failed. Those"
                             + " entries may stay outdated, so clear the cache when the cluster is available.",

@@ -12,16 +12,24 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface StaleEntries {
 
-    /** Reports that a new value may not have been stored. The old value is removed unless it is state. */
+    /** Reports that an entry may not have been replaced or removed. The old value is removed unless it is state. */
     default void putFailed(Bytes key) {}
 
     /** Like {@link #putFailed(Bytes)}, but an entry that already has the new value may stay. */
     default void putFailed(Bytes key, Bytes value) {}
 
-    /** Reports that an entry may not have been removed. */
+    /**
+     * Reports that any entry may be outdated. State stays, because the caller has learned of the failure, and because
+     * another instance may write new state before the removal.
+     */
+    default void allFailed() {}
+
+    /**
+     * Reports that a background write has failed. Its caller expects that the old value is gone, even if it is state.
+     */
     default void removalFailed(Bytes key) {}
 
-    /** Reports that the cache may not have been cleared. */
+    /** Like {@link #removalFailed}, for all entries. */
     default void clearFailed() {}
 
     /** Returns whether no removal is outstanding. This costs only a volatile read. */
