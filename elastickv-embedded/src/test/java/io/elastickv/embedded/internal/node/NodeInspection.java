@@ -50,7 +50,8 @@ import java.util.stream.Stream;
 public final class NodeInspection {
 
     /** The files that a node's directory may contain besides the log and the checkpoints. */
-    private static final Set<String> FILES = Set.of("catalog", "layout", "version", "lock", "node", "replicas");
+    private static final Set<String> FILES =
+            Set.of("catalog", "layout", "version", "lock", "node", "replicas", "reserve");
 
     private static final Set<String> DIRECTORIES = Set.of("checkpoints", "wal", "disk");
     private static final String TEMPORARY = ".tmp";

@@ -167,6 +167,21 @@ final class DiskFullIT {
     }
 
     @Test
+    void aValueThatExceedsTheRoomOfTheFollowersLogsBlocksNoDelete() {
+        try (LocalCluster cluster = start(200, 28, 28)) {
+            cluster.node(0).cluster().shards().forEach(shard -> cluster.transferLeadership(shard.id(), 0));
+            KeyValueStore store = cluster.store(0);
+            overwrite(store, 10);
+
+            store.put(key(KEYS), Bytes.copyOf(new byte[15 << 20]));
+            store.delete(key(KEYS));
+
+            assertThat(store.get(key(KEYS))).isEmpty();
+            assertHolds(store, KEYS);
+        }
+    }
+
+    @Test
     @Tag("extended")
     void aNodeWithASmallerDiskKeepsUpWithTheOthers() {
         try (LocalCluster cluster = start(200, 24, 200)) {

@@ -95,6 +95,13 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
         return Math.max(logRoomBytes(), admitsSmallEntries() ? single : 0);
     }
 
+    /** Returns the size of an entry that a follower takes if waiting for a checkpoint would not make room. */
+    public long logLastResortBytes() {
+        return isLogTooLarge() || !admitsSmallEntries() || logShareBytes() > logRoomBytes()
+                ? 0
+                : freeBytes - marginBytes();
+    }
+
     /**
      * Returns whether a few small entries, such as deletes and renewals of locks, may use half of the margin. If no
      * checkpoint fits anyway, only deletes can help, so small entries may then use all but the space for a restart.

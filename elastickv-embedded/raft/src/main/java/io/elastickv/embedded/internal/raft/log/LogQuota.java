@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -11,11 +12,13 @@ public final class LogQuota {
     /** The approximate size that an entry has in the log in addition to its payload. */
     public static final int ENTRY_OVERHEAD_BYTES = 48;
 
-    private record Grant(long shareBytes, long mostBytes, AtomicLong takenBytes) {}
+    private record Grant(long shareBytes, long mostBytes, long lastResortBytes, AtomicLong takenBytes) {}
 
-    private static final Grant UNLIMITED = new Grant(Long.MAX_VALUE, Long.MAX_VALUE, new AtomicLong());
+    private static final Grant UNLIMITED = new Grant(Long.MAX_VALUE, Long.MAX_VALUE, 0, new AtomicLong());
 
     private volatile Grant grant = UNLIMITED;
+
+    private final AtomicBoolean refusedForSize = new AtomicBoolean();
 
     LogQuota() {}
 
@@ -30,12 +33,21 @@ public final class LogQuota {
         }
         while (true) {
             long taken = current.takenBytes.get();
-            if (taken >= (leading ? 1 : 2) * current.shareBytes || taken + bytes > current.mostBytes) {
+            long mostBytes = leading ? current.mostBytes : Math.max(current.mostBytes, current.lastResortBytes);
+            if (taken >= (leading ? 1 : 2) * current.shareBytes || taken + bytes > mostBytes) {
+                if (bytes > mostBytes) {
+                    refusedForSize.set(true);
+                }
                 return false;
             } else if (current.takenBytes.compareAndSet(taken, taken + bytes)) {
                 return true;
             }
         }
+    }
+
+    /** Returns whether an entry has been too large for a whole quota since the previous call. */
+    public boolean hasRefusedForSize() {
+        return refusedForSize.getAndSet(false);
     }
 
     /** Returns the bytes that were taken since the last call of {@link #grant}. */
@@ -48,8 +60,11 @@ public final class LogQuota {
      *
      * @param shareBytes the size from which further entries are refused, or {@link Long#MAX_VALUE} for no limit
      * @param mostBytes the size up to which the last entry may exceed the share, so that large entries do not starve
+     * @param lastResortBytes the same size for a follower, which blocks its shard until it takes the leader's entry
      */
-    public void grant(long shareBytes, long mostBytes) {
-        grant = shareBytes == Long.MAX_VALUE ? UNLIMITED : new Grant(shareBytes, mostBytes, new AtomicLong());
+    public void grant(long shareBytes, long mostBytes, long lastResortBytes) {
+        grant = shareBytes == Long.MAX_VALUE
+                ? UNLIMITED
+                : new Grant(shareBytes, mostBytes, lastResortBytes, new AtomicLong());
     }
 }

@@ -206,7 +206,9 @@ public final class Checkpointer {
         if (budget != null) {
             retryIfSpaceHasReturned(budget);
         }
-        boolean tooLarge = (budget != null && budget.isLogTooLarge()) || logIsTooLarge(sorted.values());
+        boolean tooLarge =
+                (keeper != null && budget != null && (budget.isLogTooLarge() || keeper.awaitsShorterLog(budget)))
+                        || logIsTooLarge(sorted.values());
         Set<Integer> pressing = tooLarge ? log.groupsPinning() : Set.of();
         for (CheckpointedReplica group : sorted.values()) {
             compact(group, pressing.contains(group.groupId()));

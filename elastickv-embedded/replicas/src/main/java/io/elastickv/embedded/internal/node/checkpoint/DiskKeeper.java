@@ -27,6 +27,9 @@ final class DiskKeeper {
     /** The share of the log from which counting the entries is not worth the time. */
     private static final long UNLIMITED_BYTES = 1L << 30;
 
+    /** The number of polls for which a refused entry keeps the log short. A sender repeats the entry sooner. */
+    private static final int PRESSING_POLLS = 20;
+
     private final DataDirectory directory;
     private final ReserveFile reserve;
     private final NodeLog log;
@@ -40,6 +43,7 @@ final class DiskKeeper {
     private long segmentBytes = Long.MAX_VALUE;
     private long marginBytes;
     private long ownBytes;
+    private int pressingPolls;
     private boolean full;
     private boolean measuredFull;
 
@@ -138,7 +142,12 @@ final class DiskKeeper {
 
     private void limitLog(DiskBudget budget) {
         long share = budget.logShareBytes();
-        log.quota().grant(share >= UNLIMITED_BYTES ? Long.MAX_VALUE : share, budget.logMostBytes());
+        log.quota()
+                .grant(
+                        share >= UNLIMITED_BYTES ? Long.MAX_VALUE : share,
+                        budget.logMostBytes(),
+                        budget.logLastResortBytes());
+        pressingPolls = log.quota().hasRefusedForSize() ? PRESSING_POLLS : Math.max(0, pressingPolls - 1);
         log.limitSegments(budget.segmentBytes());
         if (budget.segmentBytes() >= segmentBytes) {
             segmentBytes = budget.segmentBytes();
@@ -146,6 +155,11 @@ final class DiskKeeper {
             segmentBytes = budget.segmentBytes();
             log.shrink(); // The current segment and the spare files date from a time with more room.
         }
+    }
+
+    /** Returns whether a large entry is waiting for the log to become shorter. */
+    boolean awaitsShorterLog(DiskBudget budget) {
+        return pressingPolls > 0 && log.sizeBytes() > 2 * budget.segmentBytes();
     }
 
     /** Takes the space for a replica's next checkpoint out of the reserve file, so that the disk does not run full. */
