@@ -75,6 +75,7 @@ final class CrowdedShop {
                 switch (request) {
                     case "fill" -> shop.fill();
                     case "load" -> shop.load();
+                    case "backup" -> node.backups().exportTo(Path.of("quiet.backup"), PATIENCE);
                     case "clear" -> shop.reviews.clear();
                     default -> throw new IllegalArgumentException(request);
                 }

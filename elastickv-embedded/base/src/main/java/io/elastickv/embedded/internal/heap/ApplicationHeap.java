@@ -17,7 +17,10 @@ final class ApplicationHeap {
     /** Collections that change nothing take at most one part in this number of the time. */
     private static final int PAUSE_FACTOR = 50;
 
-    /** The pause between such collections doubles from one second up to 256 seconds. */
+    /** The same factor for collections that have changed the estimate, or that follow a growth of the data. */
+    private static final int USEFUL_PAUSE_FACTOR = 5;
+
+    /** The pause between the needless collections doubles from one second up to 256 seconds. */
     private static final int MAX_DOUBLINGS = 8;
 
     /** While writes are refused, the pause doubles only up to eight seconds. */
@@ -91,12 +94,21 @@ final class ApplicationHeap {
         needlessCollections = Math.abs(bytes - bytesAtRequest) > marginBytes / 2 ? 0 : needlessCollections + 1;
     }
 
-    /** Returns whether enough time has passed to repeat a collection although the accounts have not grown. */
-    boolean mayRepeat(boolean full) {
-        int doublings = Math.min(needlessCollections - 1, full ? MAX_DOUBLINGS_IF_FULL : MAX_DOUBLINGS);
-        long pauseNanos = needlessCollections == 0
-                ? 2 * tookNanos
-                : Math.max(PAUSE_FACTOR * tookNanos, SECOND_NANOS << doublings);
+    /**
+     * Returns whether enough time has passed since the latest requested collection.
+     *
+     * @param hasGrown whether the nodes have taken more heap since that collection
+     * @param urgent whether the heap may be nearly exhausted
+     * @param full whether writes are being refused
+     */
+    boolean mayCollect(boolean hasGrown, boolean urgent, boolean full) {
+        long pauseNanos = (urgent ? 1 : USEFUL_PAUSE_FACTOR) * tookNanos;
+        if (!hasGrown && needlessCollections > 0) {
+            int doublings = Math.min(needlessCollections - 1, full ? MAX_DOUBLINGS_IF_FULL : MAX_DOUBLINGS);
+            // A collection that is long enough to cause an election must become rare.
+            long forDuration = (PAUSE_FACTOR * tookNanos) << (tookNanos > SECOND_NANOS ? doublings : 0);
+            pauseNanos = Math.max(forDuration, SECOND_NANOS << doublings);
+        }
         return nanos.getAsLong() - endedNanos >= pauseNanos;
     }
 

@@ -5,6 +5,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The garbage collector, as the budget sees it. */
 interface Collector {
+    /** Reports no collection, and starts none. */
+    Collector UNOBSERVED = new Collector() {
+        @Override
+        public @Nullable Reading read() {
+            return null;
+        }
+
+        @Override
+        public CompletableFuture<?> collect() {
+            return CompletableFuture.completedFuture(true);
+        }
+    };
+
     /**
      * The state of the heap after a collection.
      *

@@ -29,7 +29,10 @@ public final class HeapBudget {
     /** The maximum size of this JVM's heap. Use it to size tables and single requests, but not to limit a total. */
     public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
-    public static final HeapBudget JVM = new HeapBudget(HEAP_BYTES, JvmCollector::new, System::nanoTime);
+    /** The system property that hides the application from the budget, so that the data has its whole maximum. */
+    public static final String IGNORE_APPLICATION = "elastickv.heap.ignoreApplication";
+
+    public static final HeapBudget JVM = new HeapBudget(HEAP_BYTES, HeapBudget::collectorOfJvm, System::nanoTime);
 
     /** The interval at which a busy node should call {@link #update}. */
     public static final long UPDATE_MILLIS = 100;
@@ -99,6 +102,10 @@ public final class HeapBudget {
         this.leastShareBytes = Math.max(MIB / 2, heapBytes / 256);
     }
 
+    private static Collector collectorOfJvm() {
+        return Boolean.getBoolean(IGNORE_APPLICATION) ? Collector.UNOBSERVED : new JvmCollector();
+    }
+
     /** Returns the part of a heap that is left after 64 MiB for a node and a minimal application. */
     public static long usableBytes(long heapBytes) {
         return Math.max(16 * MIB, heapBytes - 64 * MIB);
@@ -128,7 +135,8 @@ public final class HeapBudget {
     }
 
     long shareOf(HeapUse use, long ownClaimBytes) {
-        long room = use == HeapUse.CACHES ? roomBytes : burstRoomBytes;
+        // Garbage must neither evict entries nor refuse writes.
+        long room = use == HeapUse.CACHES || use == HeapUse.REQUESTS ? roomBytes : burstRoomBytes;
         return Math.max(leastShareBytes, (room - claimedBytes.get() + ownClaimBytes) / 3 * 2 / use.copies);
     }
 
@@ -206,14 +214,15 @@ public final class HeapBudget {
         burstRoomBytes = roomBytes - Math.max(0, boundBytes - other.bytes);
         long lastingBytes = storedBytes + keptBytes + cachedBytes;
         lastingAtCollectionBytes = Math.min(lastingAtCollectionBytes, lastingBytes);
-        if (needsCollection(other, heldBytes, lastingBytes - lastingAtCollectionBytes > other.marginBytes)) {
+        if (needsCollection(
+                other, heldBytes, cachedBytes, lastingBytes - lastingAtCollectionBytes > other.marginBytes)) {
             lastingAtCollectionBytes = lastingBytes;
             CompletableFuture<?> unused = other.collect();
         }
         return claimedBytes.get() > 0;
     }
 
-    private boolean needsCollection(ApplicationHeap other, long heldBytes, boolean hasGrown) {
+    private boolean needsCollection(ApplicationHeap other, long heldBytes, long cachedBytes, boolean hasGrown) {
         long accounted = dataBytes + heldBytes;
         if (accounted < heapBytes / 100) {
             return false;
@@ -224,8 +233,12 @@ public final class HeapBudget {
                 && other.boundBytes + accounted > alarm * (double) heapBytes
                 && (isTight(dataBytes, other.boundBytes) || claimedBytes.get() > burstRoomBytes / 2);
         // Memory that the application has released must neither evict an entry nor refuse a write.
-        boolean mayHaveShrunk = full || (hasGrown && isTight(dataBytes, other.bytes));
-        return (mayHaveGrown || mayHaveShrunk) && (hasGrown || other.mayRepeat(full));
+        boolean mayHaveShrunk = full
+                || (hasGrown && isTight(dataBytes, other.bytes))
+                || (other.bytes > heapBytes / 4
+                        && claimedBytes.get() - cachedBytes > Math.max(other.marginBytes, roomBytes / 2));
+        boolean urgent = mayHaveGrown && other.boundBytes + accounted > (ALARM + 2 * ALARM_STEP) * (double) heapBytes;
+        return (mayHaveGrown || mayHaveShrunk) && other.mayCollect(hasGrown, urgent, full);
     }
 
     private boolean isTight(long storedBytes, long otherBytes) {

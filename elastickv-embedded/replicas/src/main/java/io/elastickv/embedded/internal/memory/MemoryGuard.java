@@ -356,7 +356,9 @@ public final class MemoryGuard {
             return "The application uses " + (budget.applicationBytes() >> 20) + " MiB of the heap of "
                     + (HeapBudget.HEAP_BYTES >> 20) + " MiB, which leaves " + (heapLimit >> 20)
                     + " MiB for entries and indexes on the heap. Delete data, add nodes, "
-                    + (processBytes == null && disk == null ? "use off-heap storage, " : "") + "or raise -Xmx.";
+                    + (processBytes == null && disk == null ? "use off-heap storage, " : "")
+                    + "or raise -Xmx. If soft references hold that heap, set -D" + HeapBudget.IGNORE_APPLICATION
+                    + "=true.";
         }
         if (disk != null) {
             return reaches(stored, limitBytes)
