@@ -536,7 +536,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     @Override
     public boolean prepareToStop(Duration timeout) {
         boolean keepsItsData = super.prepareToStop(timeout);
-        return deployment != null && config.deployment().disposable()
+        return (deployment != null && config.deployment().disposable())
                 ? deployment.prepareToStop(timeout)
                 : keepsItsData;
     }

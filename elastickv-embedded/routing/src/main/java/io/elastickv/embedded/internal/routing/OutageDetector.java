@@ -106,7 +106,7 @@ public final class OutageDetector {
     /** Returns whether any shard is known to be unavailable. */
     public boolean any() {
         RouteTable table = router.table();
-        return table == null || router.isHeld()
+        return (table == null || router.isHeld())
                 ? beforeOpening() != Outage.NONE
                 : table.shards().stream().anyMatch(route -> route.outage() != Outage.NONE);
     }
