@@ -42,7 +42,8 @@ public final class RoutingFailures {
             case NOT_LEADER -> operation.lastProblem = "no leader is known; the last request went to " + lastAsked;
             case OVERLOADED ->
                 operation.lastProblem =
-                        "the leader has too many pending requests, or its log is waiting for the disk, for free space or for a file descriptor,"
+                        "the leader has too many pending requests, or its log is waiting for the disk, for free"
+                                + " space or for a file descriptor,"
                                 + " or it is a disposable node that is stopping or must first reach its meeting place";
             case UNKNOWN -> {
                 if (operation.lastProblem.isEmpty()) {

@@ -100,9 +100,9 @@ public final class NodeIndexes {
                         .filter(id -> id.map().equals(definition.id.map()))
                         .count()
                 >= MAX_INDEXES_PER_MAP) {
-            throw ApiMapping.invalid(
-                    definition.id + ": The map already has " + MAX_INDEXES_PER_MAP
-                            + " indexes on this node, counting each version of a function. Declare each index once, and drop unused indexes.");
+            throw ApiMapping.invalid(definition.id + ": The map already has " + MAX_INDEXES_PER_MAP
+                    + " indexes on this node, counting each version of a function. Declare each index once,"
+                    + " and drop unused indexes.");
         }
         Declared added = new Declared(
                 this,
