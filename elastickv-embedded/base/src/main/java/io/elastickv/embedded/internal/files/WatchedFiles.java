@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
  * never repeated, because the content of the disk is then unknown. Thread-safe.
  */
 public final class WatchedFiles implements NodeFiles {
-    private static final long RELEASE_BYTES = 512 << 10;
+    private static final long RELEASE_BYTES = 128 << 10;
 
     private interface Attempt<T> {
         T run() throws IOException;

@@ -2,6 +2,7 @@ package io.elastickv.embedded.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
@@ -173,7 +174,10 @@ final class DiskFullIT {
             KeyValueStore store = cluster.store(0);
             overwrite(store, 10);
 
-            store.put(key(KEYS), Bytes.copyOf(new byte[15 << 20]));
+            // The followers cannot hold both the entry and its checkpoint, so the put itself may time out.
+            Throwable outcome = catchThrowable(
+                    () -> store.withTimeout(Duration.ofSeconds(8)).put(key(KEYS), Bytes.copyOf(new byte[15 << 20])));
+            assertThat(outcome == null || outcome instanceof ElastickvException).isTrue();
             store.delete(key(KEYS));
 
             assertThat(store.get(key(KEYS))).isEmpty();

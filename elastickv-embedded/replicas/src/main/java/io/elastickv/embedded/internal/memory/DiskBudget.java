@@ -55,6 +55,13 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
         return usableBytes() < neededBytes(wasFull);
     }
 
+    /**
+     * Returns whether the log has to shrink, but the checkpoint for that does not fit. Assumes that none is running.
+     */
+    public boolean cannotShortenLog() {
+        return isLogTooLarge() && freeBytes - ReserveFile.LEAST_BYTES <= largestBytes;
+    }
+
     /** Returns whether the replicas must delete their older checkpoints. */
     public boolean keepsOneCheckpoint() {
         // The log may have taken the room of the second checkpoints before another program filled the disk.
@@ -119,8 +126,7 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
             return 0;
         }
         // A large log cannot stand in for the room of a checkpoint, because only a checkpoint releases the log.
-        return marginBytes()
-                + Math.max(0, dataBytes + largestBytes - checkpointBytes)
-                + Math.max(0, leastLogBytes() - logBytes);
+        // Nor can it stand in for a short log, because another program may take the segments that it releases.
+        return marginBytes() + Math.max(0, dataBytes + largestBytes - checkpointBytes) + leastLogBytes();
     }
 }

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.files.ReserveFile;
 import io.elastickv.embedded.internal.memory.DiskBudget;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
@@ -241,7 +242,7 @@ public final class Checkpointer {
     }
 
     private synchronized void retryIfSpaceHasReturned(DiskBudget budget) {
-        freeBytes = budget.freeBytes();
+        freeBytes = Math.max(ReserveFile.LEAST_BYTES, budget.freeBytes());
         for (Attempts earlier : attempts.values()) {
             if (earlier.failures > 0 && freeBytes > 2 * earlier.freeBytes) {
                 earlier.freeBytes = freeBytes;

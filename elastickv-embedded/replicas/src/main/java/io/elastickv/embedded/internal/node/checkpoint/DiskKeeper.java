@@ -44,6 +44,7 @@ final class DiskKeeper {
     private long marginBytes;
     private long ownBytes;
     private int pressingPolls;
+    private boolean stuck;
     private boolean full;
     private boolean measuredFull;
 
@@ -89,7 +90,8 @@ final class DiskKeeper {
         }
         // One measurement can be wrong, because files change while they are counted.
         boolean before = measuredFull;
-        measuredFull = budget.isFull(full);
+        stuck = writing ? stuck : budget.cannotShortenLog();
+        measuredFull = stuck || budget.isFull(full);
         full = measuredFull == before ? measuredFull : full;
         guard.diskMeasured(new DiskSpace(space.totalBytes(), budget.freeBytes()), full ? describe(budget) : null);
         return budget;
@@ -162,20 +164,24 @@ final class DiskKeeper {
         return pressingPolls > 0 && log.sizeBytes() > 2 * budget.segmentBytes();
     }
 
-    /** Takes the space for a replica's next checkpoint out of the reserve file, so that the disk does not run full. */
+    /**
+     * Takes the space for a database's next checkpoint out of the reserve file. Other checkpoints take that space while
+     * they are written, which leaves another program no time to use it.
+     */
     void makeRoomFor(CheckpointedReplica replica) {
-        if (reserve.bytes() > 0) {
-            long bytes = replica.snapshots().isOnDisk()
-                    ? replica.status().bytesSinceCheckpoint()
-                    : replica.snapshots().liveBytes();
+        if (reserve.bytes() > 0 && replica.snapshots().isOnDisk()) {
+            long bytes = replica.status().bytesSinceCheckpoint();
             reserve.release(bytes + marginBytes / 2 - reserve.freeBytes(), ReserveFile.LEAST_BYTES);
         }
     }
 
     private String describe(DiskBudget budget) {
         long usable = budget.freeBytes() + budget.logBytes() + budget.checkpointBytes();
-        return "The disk of " + directory.path() + " leaves " + (usable >> 20) + " MiB to the node, which needs "
-                + (budget.neededBytes(true) >> 20) + " MiB for its checkpoints and its log."
+        return "The disk of " + directory.path()
+                + (budget.isFull(true)
+                        ? " leaves " + (usable >> 20) + " MiB to the node, which needs "
+                                + (budget.neededBytes(true) >> 20) + " MiB for its checkpoints and its log."
+                        : " has no room for the checkpoint that would shorten the log.")
                 + " Delete data, free space on that file system, or enlarge it.";
     }
 }
