@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class StatisticsMetersTest {
 
-    private final Map<String, Object> results = new HashMap<>();
+    private final Map<String, Object> results = new HashMap<>(Map.of("heapAccounts", Map.of("free", 0L)));
 
     /** A field, because the meters hold only a weak reference. */
     private final NodeStatistics statistics = (NodeStatistics) Proxy.newProxyInstance(
@@ -68,6 +68,16 @@ class StatisticsMetersTest {
 
         results.put("lastLogVerification", Optional.of(Instant.ofEpochSecond(1_800_000_000)));
         assertThat(verified.value(TimeUnit.SECONDS)).isEqualTo(1_800_000_000);
+    }
+
+    @Test
+    void eachAccountOfTheHeapHasAGauge() {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        StatisticsMeters.bind(statistics, registry, Tags.empty());
+
+        results.put("heapAccounts", Map.of("free", 42L));
+        assertThat(registry.get("elastickv.heap").tag("account", "free").gauge().value())
+                .isEqualTo(42);
     }
 
     @Test

@@ -267,6 +267,10 @@ public final class Execution {
         if (transaction instanceof NodeInternals.InternalTransaction internal) {
             internal.step();
         }
+        CallMemory memory = CallMemory.current();
+        if (memory != null) {
+            memory.nextCommand();
+        }
         long changesBefore = changeCount();
         try {
             long uncommittedBefore = uncommittedBytes();

@@ -101,9 +101,9 @@ public final class ReplyMemory {
         return heap.utmostBytes();
     }
 
-    /** Returns whether a command can get more memory at all, if necessary by disconnecting all slow readers. */
-    synchronized boolean canEverFit(long bytes) {
-        return workBytes + bytes <= heap.utmostBytes();
+    /** The work of a long script is mostly garbage by now, so only a part of it can be on the heap. */
+    private void report() {
+        heap.set(totalBytes + closingBytes + Math.min(workBytes, limit()));
     }
 
     public long maxBytes() {
@@ -162,7 +162,7 @@ public final class ReplyMemory {
             disconnectSlowest(totalBytes > limit() ? 0 : 1);
             totalChanged();
         } else {
-            heap.set(totalBytes + workBytes + closingBytes);
+            report();
         }
     }
 
@@ -207,7 +207,7 @@ public final class ReplyMemory {
     }
 
     private void totalChanged() {
-        heap.set(totalBytes + workBytes + closingBytes);
+        report();
         scarce = totalBytes > limit() / 2;
         waiting.removeIf(read ->
                 read.room().isDone() || (hasRoomFor(read.bytes()) && read.room().complete(true)));

@@ -79,6 +79,10 @@ public final class WorkMemory {
         @GuardedBy("this")
         private long reservedBytes;
 
+        /** The part of the used bytes that earlier commands of the same transaction or script have counted. */
+        @GuardedBy("this")
+        private long earlierBytes;
+
         @GuardedBy("this")
         private boolean refused;
 
@@ -104,6 +108,11 @@ public final class WorkMemory {
         }
 
         @Override
+        public synchronized void nextCommand() {
+            earlierBytes = usedBytes;
+        }
+
+        @Override
         public synchronized void refuse() {
             refused = true;
         }
@@ -117,7 +126,7 @@ public final class WorkMemory {
 
         private synchronized boolean grow(long bytes) {
             long needed = (usedBytes + bytes) / STEP_BYTES * STEP_BYTES;
-            if (closed || (needed > reservedBytes && !reserve(this, needed - reservedBytes))) {
+            if (closed || (needed > reservedBytes && !reserve(this, needed - reservedBytes, needed - earlierBytes))) {
                 return false;
             }
             usedBytes += bytes;
@@ -226,14 +235,14 @@ public final class WorkMemory {
         return new OverloadedException(BUSY, Duration.ofMillis(100));
     }
 
-    private synchronized boolean reserve(Lease lease, long bytes) {
+    private synchronized boolean reserve(Lease lease, long bytes, long commandBytes) {
         if (turn != lease) {
             if (sharedBytes + bytes > replies.limit() / 4 || !replies.fits(bytes)) {
                 return false;
             }
             sharedBytes += bytes;
             lease.sharedPart += bytes;
-        } else if (!replies.canEverFit(bytes)) {
+        } else if (commandBytes + sharedBytes - lease.sharedPart > replies.utmostBytes()) {
             return false;
         }
         replies.adjustWork(bytes);

@@ -41,6 +41,9 @@ public abstract class CallMemory {
     /** Records that the call fails because its values exceed the {@link #room}. */
     public abstract void refuse();
 
+    /** Notes that the next command of a transaction or script begins. The previous command's work is garbage. */
+    public void nextCommand() {}
+
     /** Counts bytes if there is room for them. If the result is false, the caller must drop its values and fail. */
     public abstract boolean tryAdd(long bytes);
 
