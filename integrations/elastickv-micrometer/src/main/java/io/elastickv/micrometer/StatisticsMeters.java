@@ -2,6 +2,7 @@ package io.elastickv.micrometer;
 
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeStatistics;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -102,7 +103,8 @@ final class StatisticsMeters implements NodeStatistics.Listener {
                 memory -> memory.limitBytes().isPresent() ? memory.limitBytes().getAsLong() : Double.NaN);
         meters.gauge(
                 "memory.full", "1 if this node refuses writes because it is full", ofMemory(m -> m.full() ? 1 : 0));
-        for (String account : statistics.heapAccounts().keySet()) {
+        // Asking the node for the names would start a node in a training run of Spring.
+        for (String account : HeapBudget.JVM.accounts().keySet()) {
             Gauge.builder("elastickv.heap", statistics, of -> of.heapAccounts().getOrDefault(account, 0L))
                     .description("Heap of one account in the JVM's budget")
                     .baseUnit(BaseUnits.BYTES)

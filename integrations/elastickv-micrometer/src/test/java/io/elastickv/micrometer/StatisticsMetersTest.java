@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class StatisticsMetersTest {
 
-    private final Map<String, Object> results = new HashMap<>(Map.of("heapAccounts", Map.of("free", 0L)));
+    private final Map<String, Object> results = new HashMap<>();
 
     /** A field, because the meters hold only a weak reference. */
     private final NodeStatistics statistics = (NodeStatistics) Proxy.newProxyInstance(
