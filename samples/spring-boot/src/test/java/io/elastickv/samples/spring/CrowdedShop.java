@@ -98,6 +98,8 @@ final class CrowdedShop {
                 throw new IllegalStateException("no node has become full");
             }
             burst("fill", batch * 100, 100);
+            // A query waits for the index. An index that lags would take the reserve only after the node is full.
+            repeat("count", times(1), byText::count).join();
         }
     }
 
