@@ -92,7 +92,7 @@ public final class ReplyMemory {
     }
 
     /** Returns the limit, which is below {@link #maxBytes} while the heap is short. */
-    long limit() {
+    public long limit() {
         return heap.limit();
     }
 

@@ -185,7 +185,7 @@ final class ReplyBacklog {
                             + " built, so the connection of client {} was"
                             + " closed, which had gone longest without reading a whole reply. Read replies sooner,"
                             + " request less data at a time, or increase the heap.",
-                    memory.maxBytes(),
+                    memory.limit(),
                     ctx.channel().remoteAddress());
             // Bypass the TLS handler, which would keep the replies while it tries to send a closing message.
             ctx.pipeline().firstContext().close();
