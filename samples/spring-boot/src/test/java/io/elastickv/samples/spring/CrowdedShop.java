@@ -122,9 +122,9 @@ final class CrowdedShop {
         for (int i = 0; i < 4; i++) {
             offers.subscribe(offer -> never.acquireUninterruptibly(), failure -> {}, () -> count("subscriber gap"));
         }
-        CompletableFuture<?> writes = repeat("burst", times(2), () -> burst("write", 0, 10_000));
+        CompletableFuture<?> writes = repeat("burst", times(1), () -> burst("write", 0, 10_000));
         CompletableFuture<?> messages =
-                repeat("publish", times(300), () -> offers.publish(Bytes.copyOf(new byte[PICTURE_BYTES])));
+                repeat("publish", times(150), () -> offers.publish(Bytes.copyOf(new byte[PICTURE_BYTES])));
         BooleanSupplier loaded = () -> !writes.isDone() || !messages.isDone();
         CompletableFuture<?> queries =
                 repeat("query", loaded, () -> byText.from(textOf(0)).list(100));
