@@ -336,7 +336,8 @@ public final class Outbox {
         jgroups.clear();
         filling = null;
         framed.set(0);
-        large.set(0);
+        // An item that is being encoded keeps its space, and joins the queue afterwards.
+        lost.forEach(transfer -> large.add(-transfer.size));
         jgroupsBytes = 0;
         return new Dropped(nextFrame - 1, lost, lostBytes);
     }
