@@ -33,6 +33,8 @@ final class ApplicationHeap {
     /** Differences below this size do not justify a collection. */
     final long marginBytes;
 
+    final SoftHeap soft;
+
     /** The estimate, which contains no garbage. */
     long bytes;
 
@@ -57,6 +59,7 @@ final class ApplicationHeap {
         this.nanos = nanos;
         this.heapBytes = heapBytes;
         this.marginBytes = heapBytes / 32;
+        this.soft = new SoftHeap(collector, nanos, marginBytes);
         this.endedNanos = nanos.getAsLong() - SECOND_NANOS;
     }
 

@@ -16,6 +16,11 @@ interface Collector {
         public CompletableFuture<?> collect() {
             return CompletableFuture.completedFuture(true);
         }
+
+        @Override
+        public CompletableFuture<?> clearSoftReferences() {
+            return collect();
+        }
     };
 
     /**
@@ -30,6 +35,14 @@ interface Collector {
     @Nullable
     Reading read();
 
+    /** Returns whether the application runs during complete collections. */
+    default boolean isConcurrent() {
+        return false;
+    }
+
     /** Asks for a complete collection, which the JVM may ignore. Does not block. The future never fails. */
     CompletableFuture<?> collect();
+
+    /** Like {@link #collect}, but also tries to free the objects that only soft references reach. */
+    CompletableFuture<?> clearSoftReferences();
 }

@@ -30,7 +30,7 @@ public final class HeapBudget {
     public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
     /** The system property that hides the application from the budget, so that the data has its whole maximum. */
-    public static final String IGNORE_APPLICATION = "elastickv.heap.ignoreApplication";
+    private static final String IGNORE_APPLICATION = "elastickv.heap.ignoreApplication";
 
     public static final HeapBudget JVM = new HeapBudget(HEAP_BYTES, HeapBudget::collectorOfJvm, System::nanoTime);
 
@@ -67,9 +67,6 @@ public final class HeapBudget {
     private final Supplier<Collector> collector;
     private final LongSupplier nanos;
 
-    /** The heap that nothing may fill, because the collector needs it to work. */
-    private final long headroomBytes;
-
     /** The limit of an account on an exhausted heap, which lets the node continue slowly. */
     private final long leastShareBytes;
 
@@ -84,8 +81,12 @@ public final class HeapBudget {
     /** The same heap if the application has grown since it was measured. A burst is faster than a collection. */
     private volatile long burstRoomBytes = UNMEASURED;
 
+    /** The heap that nothing may fill, because the collector needs it to work. */
+    private volatile long headroomBytes;
+
     private volatile long applicationBytes;
     private volatile long dataBytes;
+    private volatile long expectedBytes;
     private volatile long dataLimitBytes = UNMEASURED;
 
     /** The least total of data, caches and clients since the latest requested collection. Guarded by this. */
@@ -158,7 +159,7 @@ public final class HeapBudget {
 
     /** Returns the amount of data on the heap from which the JVM is in danger. */
     public long utmostDataBytes() {
-        return heapBytes - headroomBytes - applicationBytes;
+        return heapBytes - heapBytes / 20 - applicationBytes;
     }
 
     /** Returns the live heap that belongs to neither the data nor an account. */
@@ -169,7 +170,7 @@ public final class HeapBudget {
     private long dataLimitBeside(long otherBytes) {
         long reserve = Math.max(
                 Math.max(heapBytes / 10, Math.min(40 * MIB, heapBytes / 5)),
-                headroomBytes + COPIES_OF_VALUE * largestValueBytes.get());
+                headroomBytes + Math.max(heapBytes / 20, COPIES_OF_VALUE * largestValueBytes.get()));
         long free = Math.max(MIB, heapBytes - otherBytes);
         // A store that is small beside a large application keeps working, because stopping it would not help.
         return Math.max(free - reserve, free / 4);
@@ -179,9 +180,11 @@ public final class HeapBudget {
      * Adjusts the limits to the latest collections, and lets the accounts that exceed their limits free memory.
      *
      * @param storedBytes the heap of the data of all nodes
+     * @param expectedBytes the heap that the data will take in addition, even if all further writes are refused
      */
-    public void update(long storedBytes) {
+    public void update(long storedBytes, long expectedBytes) {
         forgetAbandoned();
+        this.expectedBytes = expectedBytes;
         if (measure(storedBytes)) {
             for (Entry entry : accounts) {
                 HeapAccount account = entry.get();
@@ -195,6 +198,9 @@ public final class HeapBudget {
     /** Returns whether an account may exceed its limit. */
     private synchronized boolean measure(long storedBytes) {
         ApplicationHeap other = application();
+        if (other.soft.isClearing()) {
+            return false;
+        }
         long heldBytes = 0;
         long keptBytes = 0;
         long cachedBytes = 0;
@@ -205,11 +211,19 @@ public final class HeapBudget {
             cachedBytes += entry.use == HeapUse.CACHES ? held : 0;
         }
         other.update(storedBytes + heldBytes);
-        dataBytes = storedBytes;
-        applicationBytes = other.bytes;
+        long firmBytes = other.soft.firmPartOf(other.bytes, storedBytes);
         // The other accounts give way to the data.
-        dataLimitBytes = dataLimitBeside(other.bytes + keptBytes);
-        roomBytes = heapBytes - headroomBytes - other.bytes - storedBytes;
+        long limit = dataLimitBeside(firmBytes + keptBytes);
+        if (isAboutToRefuse(storedBytes, limit) && other.soft.clearIfGrown(other.bytes, firmBytes)) {
+            // A limit that has just fallen applies only after the clearing.
+            dataLimitBytes = Math.max(limit, Math.min(dataLimitBytes, storedBytes + heapBytes / 16));
+            dataBytes = storedBytes;
+            return false;
+        }
+        dataBytes = storedBytes;
+        applicationBytes = firmBytes;
+        dataLimitBytes = limit < maxDataBytes(heapBytes) ? Math.max(limit - expectedBytes, limit / 2) : limit;
+        roomBytes = heapBytes - headroomBytes - firmBytes - storedBytes;
         long boundBytes = Math.min(other.boundBytes, (long) (ALARM * (double) heapBytes) - storedBytes);
         burstRoomBytes = roomBytes - Math.max(0, boundBytes - other.bytes);
         long lastingBytes = storedBytes + keptBytes + cachedBytes;
@@ -220,6 +234,10 @@ public final class HeapBudget {
             CompletableFuture<?> unused = other.collect();
         }
         return claimedBytes.get() > 0;
+    }
+
+    private boolean isAboutToRefuse(long storedBytes, long limit) {
+        return limit < maxDataBytes(heapBytes) && storedBytes >= Math.max(limit / 2, limit - heapBytes / 16);
     }
 
     private boolean needsCollection(ApplicationHeap other, long heldBytes, long cachedBytes, boolean hasGrown) {
@@ -262,7 +280,10 @@ public final class HeapBudget {
 
     private synchronized ApplicationHeap application() {
         if (application == null) {
-            application = new ApplicationHeap(collector.get(), nanos, heapBytes);
+            Collector observed = collector.get();
+            application = new ApplicationHeap(observed, nanos, heapBytes);
+            // The application keeps allocating while a concurrent collector works.
+            headroomBytes = observed.isConcurrent() ? heapBytes / 8 : headroomBytes;
         }
         return application;
     }

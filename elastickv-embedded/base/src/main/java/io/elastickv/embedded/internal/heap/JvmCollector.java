@@ -58,7 +58,10 @@ final class JvmCollector implements Collector {
             // A young collection does not record the size of the old generation, the only pool with a threshold.
             boolean unrecorded = !complete && !concurrent && pool.isUsageThresholdSupported();
             MemoryUsage usage = unrecorded ? pool.getUsage() : pool.getCollectionUsage();
-            used += usage == null ? 0 : usage.getUsed();
+            if (usage != null) {
+                // A complete collection of the Parallel collector leaves no live objects in this pool.
+                used += pool.getName().equals("PS Survivor Space") ? usage.getCommitted() : usage.getUsed();
+            }
         }
         if (count() != count) {
             return null; // The pools were read before and after another collection.
@@ -112,13 +115,31 @@ final class JvmCollector implements Collector {
     }
 
     @Override
+    public boolean isConcurrent() {
+        return concurrent;
+    }
+
+    @Override
     public CompletableFuture<?> collect() {
+        return collectAfter(() -> {});
+    }
+
+    @Override
+    public CompletableFuture<?> clearSoftReferences() {
+        return collectAfter(() -> SoftClearing.run(collectors, !concurrent));
+    }
+
+    private static CompletableFuture<?> collectAfter(Runnable preparation) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         // A concurrent collector blocks the calling thread for a whole cycle.
         Thread thread = new Thread(
                 () -> {
-                    System.gc();
-                    ended.complete(true);
+                    try {
+                        preparation.run();
+                        System.gc();
+                    } finally {
+                        ended.complete(true);
+                    }
                 },
                 "elastickv-heap");
         thread.setDaemon(true);

@@ -19,7 +19,9 @@ class HeapBudgetTest {
     private final HeapBudget budget = new HeapBudget(HEAP, () -> collector, () -> nowNanos);
     private long application;
     private long garbage;
+    private long soft;
     private long data;
+    private long expected;
 
     /** Frees the garbage only in a complete collection, as if all garbage were in the old generation. */
     private final class FakeCollector implements Collector {
@@ -28,12 +30,13 @@ class HeapBudgetTest {
 
         boolean ignoresRequests;
         int requests;
+        int clearings;
 
         void run(boolean complete) {
             garbage = complete ? 0 : garbage;
             long held = accounts.stream().mapToLong(HeapAccount::bytes).sum();
-            unread =
-                    new Reading(application + garbage + data + held, complete || (unread != null && unread.complete()));
+            unread = new Reading(
+                    application + soft + garbage + data + held, complete || (unread != null && unread.complete()));
         }
 
         @Override
@@ -51,12 +54,20 @@ class HeapBudgetTest {
             }
             return CompletableFuture.completedFuture(true);
         }
+
+        @Override
+        public CompletableFuture<?> clearSoftReferences() {
+            clearings++;
+            soft = 0;
+            run(true);
+            return CompletableFuture.completedFuture(true);
+        }
     }
 
     private void tick() {
         nowNanos += HeapBudget.UPDATE_MILLIS * 1_000_000;
         collector.run(false);
-        budget.update(data);
+        budget.update(data, expected);
     }
 
     private void passSeconds(int seconds) {
@@ -84,6 +95,55 @@ class HeapBudgetTest {
         fill();
 
         assertThat(application + data).isBetween(890 * MIB, 910 * MIB);
+    }
+
+    @Test
+    void theDataTakesTheRoomOfACacheWithSoftReferencesThatKeepsRefilling() {
+        application = 100 * MIB;
+
+        while (data < MAX_DATA) {
+            assertThat(data).isLessThan(budget.dataLimitBytes());
+            data += 5 * MIB;
+            soft = Math.min(soft + 50 * MIB, 950 * MIB - application - data);
+            collector.run(true);
+            tick();
+        }
+    }
+
+    @Test
+    void objectsThatReplaceSoftOnesStopTheData() {
+        application = 100 * MIB;
+        soft = 600 * MIB;
+        while (collector.clearings == 0) {
+            data += 5 * MIB;
+            tick();
+        }
+        tick();
+        application = 650 * MIB;
+
+        fill();
+
+        assertThat(application + data).isLessThan(950 * MIB);
+    }
+
+    @Test
+    void anApplicationWithoutSoftReferencesSeesOneClearing() {
+        application = 450 * MIB;
+
+        fill();
+        passSeconds(600);
+
+        assertThat(collector.clearings).isOne();
+    }
+
+    @Test
+    void theDataLeavesRoomForAnIndexThatLags() {
+        application = 450 * MIB;
+        expected = 100 * MIB;
+
+        fill();
+
+        assertThat(application + data + expected).isBetween(890 * MIB, 910 * MIB);
     }
 
     @Test

@@ -15,50 +15,86 @@ import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.meeting.ChildJvm;
+import java.lang.ref.SoftReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.Deflater;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs a node in a JVM whose application first keeps 45 % of the heap, and then releases that memory. */
+/** Runs a node in a JVM whose application uses much of the heap. */
 @Tag("ci")
 class SharedHeapIT {
     private static final Bytes VALUE = Bytes.copyOf(new byte[50_000]);
     private static final int VALUES_PER_MIB = 21;
     private static final List<byte[]> KEPT = new ArrayList<>();
 
+    private enum Application {
+        /** Keeps 45 % of the heap, and then releases that memory. */
+        KEEPS_AND_RELEASES,
+        /** Keeps refilling a cache of soft references that is larger than the free heap. */
+        CACHES_SOFTLY,
+        /** Keeps 45 % of the heap, and blocks the collector with native compression. */
+        COMPRESSES,
+        /** Hides itself from the node. */
+        IS_IGNORED
+    }
+
     @TempDir
     Path directory;
 
     @Test
     void theNodeTakesOnlyTheHeapThatTheApplicationLeaves() throws Exception {
-        run("G1");
+        run("G1", Application.KEEPS_AND_RELEASES);
+    }
+
+    @Test
+    void theDataTakesTheHeapOfSoftReferences() throws Exception {
+        run("G1", Application.CACHES_SOFTLY);
     }
 
     @Tag("extended")
     @ParameterizedTest
     @ValueSource(strings = {"Serial", "Parallel", "Z"})
     void everyCollectorShowsTheHeapThatTheApplicationLeaves(String collector) throws Exception {
-        run(collector);
+        run(collector, Application.KEEPS_AND_RELEASES);
+        run(collector, Application.CACHES_SOFTLY);
     }
 
-    private void run(String collector) throws Exception {
+    @Tag("extended")
+    @ParameterizedTest
+    @ValueSource(strings = {"G1", "Serial", "Parallel"})
+    void theSearchForSoftReferencesSparesAnApplicationThatCompresses(String collector) throws Exception {
+        run(collector, Application.COMPRESSES);
+    }
+
+    @Tag("extended")
+    @Test
+    void aPropertyHidesTheApplication() throws Exception {
+        run("G1", Application.IS_IGNORED);
+    }
+
+    private void run(String collector, Application application) throws Exception {
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(ChildJvm.command(
                         "-Xmx256m",
+                        "-Delastickv.heap.ignoreApplication=" + (application == Application.IS_IGNORED),
                         "-XX:-UseSerialGC",
                         "-XX:+Use" + collector + "GC",
                         "-XX:+ExitOnOutOfMemoryError",
                         getClass().getName(),
-                        directory.resolve("data").toString(),
-                        FreePorts.choose(1).get(0).toString()))
+                        directory.resolve(application.name()).toString(),
+                        FreePorts.choose(1).get(0).toString(),
+                        application.name()))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
@@ -80,29 +116,73 @@ class SharedHeapIT {
                 .storage(StorageEngine.HEAP)
                 .requestTimeout(Duration.ofMinutes(1))
                 .start()) {
-            while (KEPT.size() * 10_000L < 0.45 * (double) Runtime.getRuntime().maxMemory()) {
-                KEPT.add(new byte[10_000]);
-            }
             DistributedMap<Long, Bytes> pages = node.map("pages", Codecs.int64(), Codecs.bytes());
-            write(pages, 0, 25);
-            NearCache<Long, Bytes> near =
-                    pages.nearCache(NearCacheOptions.defaults().withMaxBytes(64 << 20));
-            for (long key = 0; key < 25 * VALUES_PER_MIB; key++) {
-                near.get(key);
+            switch (Application.valueOf(arguments[2])) {
+                case KEEPS_AND_RELEASES -> keepAndRelease(node, pages);
+                case CACHES_SOFTLY -> cacheSoftly(pages);
+                case COMPRESSES -> compress(pages);
+                case IS_IGNORED -> {
+                    keep();
+                    write(pages, 0, 95);
+                    assertThat(node.statistics().heapAccounts()).containsEntry("application", 0L);
+                }
             }
-            long cached = near.statistics().bytes();
-
-            assertThatThrownBy(() -> write(pages, 25, 130)).isInstanceOf(OverloadedException.class);
-            assertThat(node.statistics().heapAccounts().get("application")).isBetween(100L << 20, 190L << 20);
-            assertThat(near.statistics().bytes()).isLessThan(cached);
-
-            KEPT.clear();
-            await().atMost(Duration.ofMinutes(3))
-                    .until(() -> !node.statistics().memory().orElseThrow().full());
-            await().ignoreException(OverloadedException.class).untilAsserted(() -> pages.put(-1L, VALUE));
-            write(pages, 25, 100);
         }
         System.exit(0);
+    }
+
+    private static void keep() {
+        while (KEPT.size() * 10_000L < 0.45 * (double) Runtime.getRuntime().maxMemory()) {
+            KEPT.add(new byte[10_000]);
+        }
+    }
+
+    private static void keepAndRelease(ElastickvNode node, DistributedMap<Long, Bytes> pages) {
+        keep();
+        write(pages, 0, 25);
+        NearCache<Long, Bytes> near =
+                pages.nearCache(NearCacheOptions.defaults().withMaxBytes(64 << 20));
+        for (long key = 0; key < 25 * VALUES_PER_MIB; key++) {
+            near.get(key);
+        }
+        long cached = near.statistics().bytes();
+
+        assertThatThrownBy(() -> write(pages, 25, 130)).isInstanceOf(OverloadedException.class);
+        assertThat(node.statistics().heapAccounts().get("application")).isBetween(100L << 20, 190L << 20);
+        assertThat(near.statistics().bytes()).isLessThan(cached);
+
+        KEPT.clear();
+        await().atMost(Duration.ofMinutes(3))
+                .until(() -> !node.statistics().memory().orElseThrow().full());
+        await().ignoreException(OverloadedException.class).untilAsserted(() -> pages.put(-1L, VALUE));
+        write(pages, 25, 100);
+    }
+
+    private static void cacheSoftly(DistributedMap<Long, Bytes> pages) {
+        List<SoftReference<byte[]>> cache = new ArrayList<>(Collections.nCopies(1_500, new SoftReference<>(null)));
+        for (int mib = 0; mib < 110; mib += 10) {
+            cache.replaceAll(entry -> entry.get() != null ? entry : new SoftReference<>(new byte[100_000]));
+            write(pages, mib, mib + 10);
+        }
+    }
+
+    private static void compress(DistributedMap<Long, Bytes> pages) {
+        keep();
+        for (int i = 0; i < 3; i++) {
+            new Thread(() -> {
+                        byte[] noise = new byte[50_000];
+                        new Random(1).nextBytes(noise);
+                        Deflater deflater = new Deflater();
+                        for (int round = 0; round < 100_000; round++) {
+                            deflater.reset();
+                            deflater.setInput(noise);
+                            deflater.finish();
+                            deflater.deflate(new byte[60_000]);
+                        }
+                    })
+                    .start();
+        }
+        assertThatThrownBy(() -> write(pages, 0, 130)).isInstanceOf(OverloadedException.class);
     }
 
     private static void write(DistributedMap<Long, Bytes> pages, int fromMib, int toMib) {

@@ -41,6 +41,8 @@ final class ReplicaIndex {
     /** A turn reads at least this many stale keys and slots, before new changes and other replicas have their turn. */
     private static final int STEPS_PER_TURN = 512;
 
+    private static final int AVERAGED_CHANGES = 16;
+
     private record Waiter(long sequence, CompletableFuture<Status> outcome) {}
 
     final IndexTable table;
@@ -52,6 +54,14 @@ final class ReplicaIndex {
     private final BitSet staleSlots = new BitSet();
     private final StoredBytes.Account whileBuilding = StoredBytes.INDEX_BUILDS.open();
     private final StoredBytes.Account whenBuilt = StoredBytes.HEAP.open();
+    private final StoredBytes.Account whenCaughtUp = StoredBytes.INDEX_BACKLOGS.open();
+
+    /** The approximate number of changes that the table lacks. */
+    private final AtomicLong backlog = new AtomicLong();
+
+    /** The table's recent growth per change. Written by the worker only. */
+    private volatile double bytesPerChange;
+
     private final AtomicReference<byte @Nullable []> lastFailedKey = new AtomicReference<>();
     private volatile boolean retrying;
     private boolean skippedEmptySlots;
@@ -67,7 +77,15 @@ final class ReplicaIndex {
         this.machine = machine;
         this.prefix = prefix;
         this.table = new IndexTable(prefix);
-        this.changes = machine.mapChanges().subscribe(prefix, freeBacklogBytes, wake);
+        this.changes = machine.mapChanges().subscribe(prefix, freeBacklogBytes, () -> {
+            expect(backlog.incrementAndGet());
+            wake.run();
+        });
+    }
+
+    /** Tells the heap's budget how much the table will grow, so that a lagging index does not take the reserve. */
+    private void expect(long changeCount) {
+        whenCaughtUp.set(closed ? 0 : (long) (Math.max(0, bytesPerChange) * (double) Math.max(0, changeCount)));
     }
 
     boolean isBuilt() {
@@ -177,7 +195,13 @@ final class ReplicaIndex {
 
     void put(MapChanges.Written entry, Terms terms) {
         long failures = table.failures.size();
+        long before = table.bytes();
         table.put(entry.slot(), Rows.rest(entry.key(), prefix.length), terms, entry.expiresAtMillis());
+        double mean = bytesPerChange;
+        bytesPerChange = mean + ((double) (table.bytes() - before) - mean) / AVERAGED_CHANGES;
+        if (isBuilt()) {
+            expect(backlog.decrementAndGet());
+        }
         if (terms.failed()) {
             lastFailedKey.set(entry.key());
         } else if (retrying && table.failures.size() < failures) {
@@ -195,6 +219,8 @@ final class ReplicaIndex {
             return !closed;
         }
         appliedSequence = takenSequence;
+        backlog.set(changes.sequence() - takenSequence);
+        expect(backlog.get());
         countMemory();
         releaseWaiters();
         return false;
@@ -265,6 +291,7 @@ final class ReplicaIndex {
         // Queries must notice the end before the sequence stops growing.
         closed = true;
         changes.cancel();
+        expect(0);
         countMemory();
         releaseWaiters();
     }

@@ -67,7 +67,8 @@ public class NodeEnvironment extends Environment {
 
     /** Adjusts the JVM's {@link HeapBudget} to the latest garbage collections. */
     public void measureHeap() {
-        HeapBudget.JVM.update(StoredBytes.HEAP.total() + StoredBytes.INDEX_BUILDS.total());
+        HeapBudget.JVM.update(
+                StoredBytes.HEAP.total() + StoredBytes.INDEX_BUILDS.total(), StoredBytes.INDEX_BACKLOGS.total());
     }
 
     /** See {@link MemoryGuard#of}. */

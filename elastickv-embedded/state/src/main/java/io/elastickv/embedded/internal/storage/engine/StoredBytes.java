@@ -19,6 +19,9 @@ public final class StoredBytes {
      */
     public static final StoredBytes INDEX_BUILDS = new StoredBytes();
 
+    /** The heap that indexes will probably take when they have caught up with the writes. */
+    public static final StoredBytes INDEX_BACKLOGS = new StoredBytes();
+
     /**
      * The accounts, each of which counts the bytes of one owner, such as a bucket. The references are weak. If a bucket
      * is never closed, its bytes leave the total when its account is garbage collected.
@@ -33,6 +36,10 @@ public final class StoredBytes {
 
         public void add(long change) {
             bytes.addAndGet(change);
+        }
+
+        public void set(long total) {
+            bytes.set(total);
         }
 
         public long bytes() {

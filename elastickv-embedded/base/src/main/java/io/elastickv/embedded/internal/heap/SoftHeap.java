@@ -1,0 +1,75 @@
+package io.elastickv.embedded.internal.heap;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the part of the application's heap that only soft references reach, and that the data may therefore take. Only
+ * clearing the references reveals that part, so the budget asks shortly before it would refuse writes. Not thread-safe.
+ */
+final class SoftHeap {
+    /** The pause after a clearing that has freed nothing is a minute, or this multiple of its duration. */
+    private static final int PAUSE_FACTOR = 50;
+
+    private static final long PAUSE_NANOS = 60_000_000_000L;
+
+    private final Collector collector;
+    private final LongSupplier nanos;
+    private final long marginBytes;
+
+    private @Nullable CompletableFuture<?> clearing;
+    private long beganNanos;
+    private long allowedNanos;
+
+    // The figures of the latest clearing.
+    private long dataBytes;
+    private long beforeBytes;
+    private long firmBytes;
+    private long freedBytes;
+
+    SoftHeap(Collector collector, LongSupplier nanos, long marginBytes) {
+        this.collector = collector;
+        this.nanos = nanos;
+        this.marginBytes = marginBytes;
+        this.allowedNanos = nanos.getAsLong();
+    }
+
+    /** Returns whether a clearing is in progress, during which the heap cannot be measured. */
+    boolean isClearing() {
+        return clearing != null && !clearing.isDone();
+    }
+
+    /** Takes note of the present sizes, and returns the part of the application that is not known to be soft. */
+    long firmPartOf(long applicationBytes, long dataNowBytes) {
+        if (clearing != null) {
+            clearing = null;
+            dataBytes = dataNowBytes;
+            firmBytes = applicationBytes;
+            freedBytes = beforeBytes - applicationBytes > marginBytes ? beforeBytes - applicationBytes : 0;
+            long now = nanos.getAsLong();
+            allowedNanos = now + (freedBytes > 0 ? 0 : Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - beganNanos)));
+        }
+        firmBytes = Math.min(firmBytes, applicationBytes + marginBytes);
+        // The application may have replaced its soft objects by others, so the data can take their room only in steps.
+        boolean recent = dataNowBytes <= dataBytes + marginBytes;
+        return recent
+                ? Math.max(Math.min(firmBytes, applicationBytes), applicationBytes - freedBytes)
+                : applicationBytes;
+    }
+
+    /**
+     * Starts a clearing if the application has grown since the latest one, and returns whether it has started.
+     *
+     * @param presumedFirmBytes the result of {@link #firmPartOf}
+     */
+    boolean clearIfGrown(long applicationBytes, long presumedFirmBytes) {
+        if (presumedFirmBytes - firmBytes <= marginBytes || nanos.getAsLong() - allowedNanos < 0) {
+            return false;
+        }
+        beganNanos = nanos.getAsLong();
+        beforeBytes = applicationBytes;
+        clearing = collector.clearSoftReferences();
+        return true;
+    }
+}
