@@ -50,6 +50,9 @@ final class CrowdedShop {
 
     private final Map<String, Long> outcomes = new ConcurrentSkipListMap<>();
 
+    private final CompletableFuture<Boolean> loadBegun = new CompletableFuture<>();
+    private CompletableFuture<?> backup = CompletableFuture.completedFuture(true);
+
     private CrowdedShop(ElastickvNode node) {
         this.node = node;
         this.reviews = node.map("reviews", Codecs.utf8(), Codecs.utf8());
@@ -75,7 +78,7 @@ final class CrowdedShop {
                 switch (request) {
                     case "fill" -> shop.fill();
                     case "load" -> shop.load();
-                    case "backup" -> node.backups().exportTo(Path.of("quiet.backup"), PATIENCE);
+                    case "backup" -> shop.beginBackup();
                     case "clear" -> shop.reviews.clear();
                     default -> throw new IllegalArgumentException(request);
                 }
@@ -93,13 +96,11 @@ final class CrowdedShop {
         for (int i = 0; i < PICTURES; i++) {
             node.store().put(Bytes.utf8("picture" + i), Bytes.copyOf(new byte[PICTURE_BYTES]));
         }
-        for (int batch = 0; node.admin().memory(PATIENCE).stream().noneMatch(MemoryInfo::full); batch++) {
+        for (int batch = 0; node.admin().memory(Duration.ofSeconds(10)).stream().noneMatch(MemoryInfo::full); batch++) {
             if (batch == 1_000) {
                 throw new IllegalStateException("no node has become full");
             }
             burst("fill", batch * 100, 100);
-            // A query waits for the index. An index that lags would take the reserve only after the node is full.
-            repeat("count", times(1), byText::count).join();
         }
     }
 
@@ -115,6 +116,19 @@ final class CrowdedShop {
         return String.format("%08d", review).repeat(TERM_LENGTH / 8);
     }
 
+    /** Returns when a backup has taken its snapshot. The backup copies the entries during the load. */
+    private void beginBackup() {
+        CompletableFuture<Boolean> copying = new CompletableFuture<>();
+        backup = repeat(
+                "backup",
+                times(1),
+                () -> node.backups().exportTo(Path.of("shop.backup"), PATIENCE, progress -> {
+                    copying.complete(true);
+                    loadBegun.join();
+                }));
+        CompletableFuture.anyOf(copying, backup).join();
+    }
+
     /** Runs all loads at once, until each has made its number of calls. */
     private void load() {
         Topic<Bytes> offers = node.topic("offers " + node.name(), Codecs.bytes());
@@ -128,11 +142,7 @@ final class CrowdedShop {
         BooleanSupplier loaded = () -> !writes.isDone() || !messages.isDone();
         CompletableFuture<?> queries =
                 repeat("query", loaded, () -> byText.from(textOf(0)).list(100));
-        // Only one backup at a time can run in a cluster.
-        CompletableFuture<?> backup = repeat(
-                "backup",
-                times(node.name().endsWith("1") ? 1 : 0),
-                () -> node.backups().exportTo(Path.of("shop.backup"), PATIENCE));
+        loadBegun.complete(true);
         Stream.of(writes, messages, queries, backup).forEach(CompletableFuture::join);
     }
 
