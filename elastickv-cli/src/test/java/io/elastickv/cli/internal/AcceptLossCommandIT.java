@@ -70,8 +70,7 @@ class AcceptLossCommandIT {
 
             assertThat(acceptLoss(next)).as(said::toString).isEqualTo(ExitCode.OK);
 
-            assertThat(said.toString(UTF_8))
-                    .contains("The log in the meeting place ends at", "WHEN_ALONE", "accepted.");
+            assertThat(said.toString(UTF_8)).contains("The log in the meeting place ends at", "ALWAYS", "accepted.");
             assertThat(next.store().withTimeout(PATIENCE).get(KEY)).isPresent();
             await().atMost(PATIENCE).until(() -> next.statistics().acceptedLosses() == 1);
         }

@@ -117,7 +117,7 @@ public record LossRisks(List<Group> groups, boolean recoversSingleGroups, boolea
         if (!group.has(Help.LOG_AND_PAIRS)) {
             return "";
         }
-        return ", or set waitForMeetingPlace to WHEN_ALONE on every node"
+        return ", or set waitForMeetingPlace to ALWAYS on every node"
                 + (recoversSingleGroups ? "" : " and let the upgrade to cluster version 6 finish");
     }
 }

@@ -29,7 +29,7 @@ final class LossRisksTest {
             a/1 b/2 c/3,       NONE,          false, safe,                 safe
             a/1 b/2 b/3,       NONE,          false, safe,                 zone b has 2 of 3
             a/1 a/2 a/3,       NONE,          false, safe,                 No second zone
-            /1 /2 /2,          LOG_AND_PAIRS, false, WHEN_ALONE,           No second zone
+            /1 /2 /2,          LOG_AND_PAIRS, false, ALWAYS,               No second zone
             /1 /1 /1,          LOG_AND_PAIRS, true,  safe,                 No second zone
             a/1,               LOG,           true,  safe,                 safe
             a/1 b/2 b/2,       NONE,          true,  machine 2 has 2 of 3, zone b has 2 of 3

@@ -77,11 +77,9 @@ final class LogEvidence {
         return copy
                 + damage
                 + switch (context.settings().waitMode()) {
-                    case NEVER ->
-                        ". With waitForMeetingPlace(WHEN_ALONE) (elastickv.wait-for-meeting-place=when-alone),"
-                                + " the loss of a machine or a zone loses nothing";
-                    case WHEN_ALONE ->
-                        ". With waitForMeetingPlace(ALWAYS), even the loss of all instances loses nothing";
+                    case NEVER, WHEN_ALONE ->
+                        ". With waitForMeetingPlace(ALWAYS) (elastickv.wait-for-meeting-place=always), even the loss"
+                                + " of all instances loses nothing";
                     case ALWAYS -> "";
                 };
     }
