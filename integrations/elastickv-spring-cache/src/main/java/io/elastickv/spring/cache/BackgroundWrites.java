@@ -249,7 +249,24 @@ final class BackgroundWrites {
         return last != null ? last : running.getOrDefault(key, runningClear);
     }
 
+    /**
+     * Starts the writes that are due. During an outage and on a closed node, writes end immediately. This method then
+     * continues in a loop, because recursion could overflow the stack, and a handover could cost a thread per write.
+     */
     private void startWrites() {
+        boolean anyEnded = true;
+        while (anyEnded) {
+            anyEnded = false;
+            for (Write write : takeDueWrites()) {
+                CompletableFuture<?> result = attempt(write);
+                boolean immediate = result.isDone();
+                anyEnded |= immediate;
+                var unused = result.whenComplete((any, failure) -> ended(write, failure, !immediate));
+            }
+        }
+    }
+
+    private List<Write> takeDueWrites() {
         List<Write> started = new ArrayList<>();
         synchronized (this) {
             if (runningClear == null && waitingClear == null) {
@@ -268,29 +285,22 @@ final class BackgroundWrites {
             }
             idle = running.isEmpty() && runningClear == null;
         }
-        started.forEach(this::attempt);
+        return started;
     }
 
-    private void attempt(Write write) {
+    private CompletableFuture<?> attempt(Write write) {
         Bytes value;
         synchronized (this) {
             value = currentValue(write);
             write.started = true;
         }
-        CompletableFuture<?> result;
         if (write.key == null) {
-            result = target.clearAsync();
-        } else {
-            result = value == null ? target.removeAsync(write.key) : target.putAsync(write.key, value);
+            return target.clearAsync();
         }
-        // If the write has already completed, handle the result on another thread. Calls to a closed node complete
-        // immediately, so starting the next write on this thread could recurse deeply.
-        var unused = result.isDone()
-                ? result.whenCompleteAsync((any, failure) -> ended(write, failure))
-                : result.whenComplete((any, failure) -> ended(write, failure));
+        return value == null ? target.removeAsync(write.key) : target.putAsync(write.key, value);
     }
 
-    private void ended(Write write, @Nullable Throwable failure) {
+    private void ended(Write write, @Nullable Throwable failure, boolean startsNext) {
         if (failure != null) {
             // Reads must learn of the failure before they stop seeing this write.
             target.failed(write.key);
@@ -310,7 +320,9 @@ final class BackgroundWrites {
                 budget.add(-sizeOf(write));
             }
         }
-        startWrites();
+        if (startsNext) {
+            startWrites();
+        }
         if (failure == null) {
             write.attempt.complete(true);
         } else {
