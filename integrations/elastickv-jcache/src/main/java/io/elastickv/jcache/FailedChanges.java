@@ -58,6 +58,10 @@ final class FailedChanges {
         return run(change, () -> keys.filter(this::mayExist).map(map::storeKey).forEach(stale::putFailed));
     }
 
+    <T extends @Nullable Object> T removing(Stream<Bytes> keys, Supplier<T> removal) {
+        return run(removal, () -> keys.map(map::storeKey).forEach(stale::evictionFailed));
+    }
+
     void clearing(Runnable clear) {
         run(
                 () -> {

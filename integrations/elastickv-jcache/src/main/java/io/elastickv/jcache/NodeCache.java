@@ -189,7 +189,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public boolean remove(K key) {
         checkOpen();
-        return spans.call("remove", () -> replacing(key, () -> single.run(key, null, Mode.BLIND, Draft::take)));
+        return spans.call("remove", () -> removing(key, () -> single.run(key, null, Mode.BLIND, Draft::take)));
     }
 
     @Override
@@ -209,7 +209,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public @Nullable V getAndRemove(K key) {
         checkOpen();
-        return spans.call("getAndRemove", () -> replacing(key, () -> getAnd(key, null, Draft::remove)));
+        return spans.call("getAndRemove", () -> removing(key, () -> getAnd(key, null, Draft::remove)));
     }
 
     @Override
@@ -249,7 +249,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
         checkOpen();
         spans.run(
                 "removeAll",
-                () -> store.failures.replacing(keys.stream().map(store::encodeKey), () -> {
+                () -> store.failures.removing(keys.stream().map(store::encodeKey), () -> {
                     bulk.removeAll(List.copyOf(keys));
                     return true;
                 }));
@@ -413,6 +413,10 @@ final class NodeCache<K, V> implements Cache<K, V> {
 
     private <T extends @Nullable Object> T replacing(K key, Supplier<T> change) {
         return store.failures.replacing(Stream.of(key).map(store::encodeKey), change);
+    }
+
+    private <T extends @Nullable Object> T removing(K key, Supplier<T> removal) {
+        return store.failures.removing(Stream.of(key).map(store::encodeKey), removal);
     }
 
     private @Nullable V getAnd(K key, @Nullable V value, Consumer<Draft<K, V>> change) {

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.LocalCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.stream.IntStream;
 import javax.cache.Cache;
 import javax.cache.CacheException;
 import javax.cache.CacheManager;
@@ -42,10 +46,15 @@ class JCacheOutageIT {
             cutOff.put("kept", "old");
             cutOff.putIfAbsent("state", "old");
             cleared.put("key", "old");
+            cutOff.putIfAbsent("removed state", "old");
+            cutOff.putIfAbsent("rewritten state", "old");
+            awaitEarlierWrites(cluster.node(0).store());
 
             cluster.isolate(0);
             List<Runnable> calls = List.of(
                     () -> cutOff.remove("removed"),
+                    () -> cutOff.remove("removed state"),
+                    () -> cutOff.remove("rewritten state"),
                     () -> cutOff.get("kept"),
                     () -> cutOff.putIfAbsent("kept", "new"),
                     () -> cutOff.put("replaced", "new"),
@@ -53,6 +62,7 @@ class JCacheOutageIT {
                     () -> cutOff.replace("state", "old", "new"),
                     cleared::clear);
             calls.forEach(call -> assertThatThrownBy(call::run).isInstanceOf(CacheException.class));
+            other.put("rewritten state", "new");
 
             cluster.heal();
             // The first read that succeeds must not find an old value.
@@ -62,7 +72,19 @@ class JCacheOutageIT {
                     .isEmpty();
             await().atMost(WAIT).until(() -> other.getAll(changed).isEmpty() && !otherCleared.containsKey("key"));
             assertThat(other.getAll(Set.of("kept", "state"))).isEqualTo(Map.of("kept", "old", "state", "old"));
+            assertThat(cutOff.getAll(Set.of("removed state", "rewritten state")))
+                    .isEqualTo(Map.of("rewritten state", "new"));
         }
+    }
+
+    /** Waits until the local replicas have applied the earlier writes. The keys are spread over both shards. */
+    private static void awaitEarlierWrites(KeyValueStore store) {
+        List<Bytes> keys =
+                IntStream.range(0, 16).mapToObj(i -> Bytes.utf8("key" + i)).toList();
+        keys.forEach(key -> store.put(key, Bytes.empty()));
+        await().atMost(WAIT)
+                .until(() -> keys.stream()
+                        .allMatch(key -> store.get(key, ReadConsistency.local()).isPresent()));
     }
 
     private static CacheManager managerOf(ElastickvNode node) {

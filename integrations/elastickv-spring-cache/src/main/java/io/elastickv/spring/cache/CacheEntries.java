@@ -185,7 +185,7 @@ final class CacheEntries implements BackgroundWrites.Target {
 
     /** Reports that a blocking eviction has failed. */
     void outdated(String key) {
-        stale.putFailed(map.storeKey(key));
+        stale.evictionFailed(map.storeKey(key));
     }
 
     /** Returns whether the removal of an application's key has failed, and is still outstanding. */

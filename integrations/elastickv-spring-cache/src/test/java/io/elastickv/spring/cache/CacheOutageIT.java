@@ -8,6 +8,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheOptions;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.LocalCluster;
 import java.time.Duration;
@@ -31,7 +32,9 @@ class CacheOutageIT {
             "near",
                     CacheSettings.defaults()
                             .withNearCache(NearCacheOptions.defaults().withMaxStaleness(Duration.ofHours(1))),
-            "background", CacheSettings.defaults().withBackgroundWrites());
+            "background", CacheSettings.defaults().withBackgroundWrites(),
+            "flooded in background", CacheSettings.defaults().withBackgroundWrites(),
+            "unevictable", CacheSettings.defaults().withEvictable(false));
 
     private static LocalCluster.Builder cluster() {
         return LocalCluster.builder().shards(2).requestTimeout(Duration.ofMinutes(10));
@@ -62,11 +65,21 @@ class CacheOutageIT {
                                 && cutOff.getCache(name).get("evicted") != null);
             }
             other.getCache("plain").putIfAbsent("state", "old");
-            other.getCache("plain").putIfAbsent("other state", "old");
+            other.getCache("plain").putIfAbsent("rewritten state", "old");
+            List<String> withState = List.of("plain", "background", "flooded in background", "cleared", "unevictable");
+            withState.forEach(name -> other.getCache(name).putIfAbsent("evicted state", "old"));
             other.getCache("flooded").put("evicted", "old");
             await().atMost(WAIT)
                     .until(() -> cutOff.getCache("near").get("kept") != null
                             && cutOff.nearCacheStatistics("near").orElseThrow().hits() > 0);
+            for (String name : withState) {
+                var map = cluster.node(0).map("spring.cache." + name, Codecs.utf8(), Codecs.bytes());
+                await().atMost(WAIT)
+                        .until(() -> cluster.node(0)
+                                .store()
+                                .get(map.storeKey(CacheKeys.text("evicted state")), ReadConsistency.local())
+                                .isPresent());
+            }
 
             cluster.isolate(0);
             Cache plain = cutOff.getCache("plain");
@@ -78,7 +91,10 @@ class CacheOutageIT {
             fails(() -> plain.put("state", "new"));
             // This put follows a failed read and changes nothing, so the entry must survive.
             fails(() -> plain.put("kept", "old"));
-            fails(() -> plain.evict("other state"));
+            fails(() -> plain.evict("evicted state"));
+            fails(() -> cutOff.getCache("unevictable").evict("evicted state"));
+            fails(() -> plain.evict("rewritten state"));
+            other.getCache("plain").put("rewritten state", "new");
             for (String name : List.of("plain", "near")) {
                 fails(() -> cutOff.getCache(name).evict("evicted"));
                 fails(() -> cutOff.getCache(name).put("replaced", "new"));
@@ -87,6 +103,10 @@ class CacheOutageIT {
             }
             cutOff.getCache("background").evict("evicted");
             cutOff.getCache("background").put("replaced", "new");
+            cutOff.getCache("background").evict("evicted state");
+            // An entry that has the value of a failed put must not survive a later clear.
+            fails(() -> cutOff.getCache("cleared").put("later copy", "old"));
+            other.getCache("cleared").put("later copy", "old");
             fails(cutOff.getCache("cleared")::clear);
             await().atMost(WAIT).until(() -> cutOff.statistics("background").skippedPuts() == 1);
             other.getCache("cleared").putIfAbsent("later state", "new");
@@ -94,6 +114,8 @@ class CacheOutageIT {
             Cache flooded = cutOff.getCache("flooded");
             IntStream.range(0, 1_200).forEach(i -> fails(() -> flooded.evict(i + "x".repeat(900))));
             fails(() -> flooded.evict("evicted"));
+            failMoreWritesThanAreRemembered(cutOff, "flooded in background");
+            cutOff.getCache("flooded in background").evict("evicted state");
             assertThat(cutOff.getCache("near").get("kept", String.class)).isEqualTo("old");
 
             cluster.heal();
@@ -113,8 +135,12 @@ class CacheOutageIT {
             await().atMost(WAIT)
                     .until(() -> other.getCache("cleared").get("kept") == null
                             && other.getCache("flooded").get("evicted") == null);
+            for (String name : withState) {
+                await(name).atMost(WAIT).until(() -> other.getCache(name).get("evicted state") == null);
+            }
             // A read on the instance that was cut off waits for the removals from the key's slot.
-            assertThat(plain.get("other state", String.class)).isEqualTo("old");
+            assertThat(plain.get("rewritten state", String.class)).isEqualTo("new");
+            assertThat(cutOff.getCache("cleared").get("later copy")).isNull();
             assertThat(cutOff.getCache("cleared").get("later state", String.class))
                     .isEqualTo("new");
             assertThat(plain.get("state", String.class)).isEqualTo("old");
@@ -146,6 +172,19 @@ class CacheOutageIT {
                     .forEach(key -> assertThat(cache.get(key, () -> "loaded")).isEqualTo("loaded"));
             keys.get(true)
                     .forEach(key -> assertThat(cache.get(key, String.class)).isEqualTo("loaded"));
+        }
+    }
+
+    /** Lets background puts with over 32 MiB of keys fail. Small batches keep the queue of writes within its limit. */
+    private static void failMoreWritesThanAreRemembered(ElastickvCacheManager manager, String name) {
+        String padding = "x".repeat(30_000);
+        for (int batch = 1; batch <= 5; batch++) {
+            int total = 250 * batch;
+            IntStream.range(total - 250, total)
+                    .forEach(i -> manager.getCache(name).put(i + padding, "new"));
+            await().atMost(WAIT)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> manager.statistics(name).skippedPuts() == total);
         }
     }
 

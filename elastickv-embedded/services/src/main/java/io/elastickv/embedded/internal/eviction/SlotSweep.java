@@ -26,19 +26,19 @@ import org.jspecify.annotations.Nullable;
 record SlotSweep(Store store, SlotRange slots) {
     private static final int DELETES_AT_A_TIME = 256;
 
-    /** Deletes the entries whose key and value match. An entry that is written again in the meantime stays. */
-    CompletableFuture<Boolean> delete(String map, BiPredicate<Bytes, Bytes> selected) {
+    /** Deletes the entries that match. An entry that is written again in the meantime stays. */
+    CompletableFuture<Boolean> delete(String map, BiPredicate<Bytes, VersionedValue> selected) {
         return delete(EntryPage.ofMap(ReservedKeys.mapPrefix(map), Detail.VALUES, slots), selected);
     }
 
-    private CompletableFuture<Boolean> delete(EntryPage.@Nullable Source source, BiPredicate<Bytes, Bytes> selected) {
+    private CompletableFuture<Boolean> delete(
+            EntryPage.@Nullable Source source, BiPredicate<Bytes, VersionedValue> selected) {
         if (source == null) {
             return completedFuture(true);
         }
         return source.read(store)
                 .thenCompose(page -> deleteAll(page.entries().entrySet().stream()
-                                .filter(entry -> selected.test(
-                                        entry.getKey(), entry.getValue().value()))
+                                .filter(entry -> selected.test(entry.getKey(), entry.getValue()))
                                 .toList())
                         .thenCompose(deleted -> delete(page.next(), selected)));
     }

@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.command.Command;
@@ -31,8 +32,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link StaleEntries} with one bit per slot, so that an outage of any length needs the same memory. A
- * repair removes all copies from a marked slot, because a cache may lose any copy. State is removed only after a failed
- * background write, whose caller got no exception.
+ * repair removes all copies from a marked slot, because a cache may lose any copy. State is removed after a failed
+ * background write, whose caller got no exception. After a removal that has thrown, the versions decide: state is
+ * removed only if the state is known to be older than the failure.
  *
  * <p>A slot stays marked until a repair has succeeded that began after the slot's last failure.
  */
@@ -83,6 +85,9 @@ final class StaleSlots implements StaleEntries {
     private final HeapAccount keyBytes =
             HeapAccount.open(HeapUse.REQUESTS, Math.min(32 << 20, HeapBudget.HEAP_BYTES / 8));
 
+    @GuardedBy("this")
+    private final FailedEvictions evictions;
+
     /** The digests of the values of failed puts. Most such puts follow a failed read, and would change nothing. */
     @GuardedBy("this")
     private final Map<Integer, Map<Bytes, UUID>> putValues = new HashMap<>();
@@ -103,6 +108,7 @@ final class StaleSlots implements StaleEntries {
         this.map = map;
         this.markers = markers;
         this.isState = isState;
+        this.evictions = new FailedEvictions(store, map);
     }
 
     @Override
@@ -148,7 +154,17 @@ final class StaleSlots implements StaleEntries {
     }
 
     @Override
-    public void allFailed() {
+    public synchronized void evictionFailed(Bytes key) {
+        evictions.add(key);
+        putFailed(key);
+    }
+
+    @Override
+    public synchronized void allFailed() {
+        evictions.addAll();
+        // The values of the earlier puts are outdated now.
+        putValues.clear();
+        putBytes = 0;
         mark(0, KeySlot.COUNT);
     }
 
@@ -158,7 +174,7 @@ final class StaleSlots implements StaleEntries {
         mark(0, KeySlot.COUNT);
     }
 
-    private static int sizeOf(Bytes key) {
+    static int sizeOf(Bytes key) {
         return BYTES_PER_KEY + key.length();
     }
 
@@ -197,6 +213,14 @@ final class StaleSlots implements StaleEntries {
     public boolean contains(Bytes key, Bytes value) {
         int slot = KeySlot.of(key);
         return isMarked(slot) && (removesState(slot, key) || !(isState.test(value) || isCurrent(slot, key, value)));
+    }
+
+    private boolean isOutdated(Bytes key, VersionedValue entry) {
+        return contains(key, entry.value()) || isEvicted(key, entry.version());
+    }
+
+    private synchronized boolean isEvicted(Bytes key, long version) {
+        return evictions.covers(key, version);
     }
 
     @Override
@@ -322,7 +346,7 @@ final class StaleSlots implements StaleEntries {
         Futures.consume(
                 Futures.guarded(() -> store.write(repair.slots.first(), new Command.AdvanceTime(0), 0))
                         .thenCompose(written -> sweep.delete(markers, (key, value) -> isMarked(KeySlot.of(key))))
-                        .thenCompose(cancelled -> sweep.delete(map, this::contains)),
+                        .thenCompose(cancelled -> sweep.delete(map, this::isOutdated)),
                 swept -> {
                     settle(repair);
                     repair.result.complete(true);
@@ -350,8 +374,10 @@ final class StaleSlots implements StaleEntries {
                 putBytes -= sizeOf(key);
             }
             putValues.remove(slot);
+            evictions.forget(slot);
         }
         if (marked.isEmpty()) {
+            evictions.forgetClears();
             settled.complete(true);
         }
     }

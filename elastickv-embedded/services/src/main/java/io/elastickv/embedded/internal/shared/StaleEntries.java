@@ -12,16 +12,19 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface StaleEntries {
 
-    /** Reports that an entry may not have been replaced or removed. The old value is removed unless it is state. */
+    /** Reports that an entry may not have been replaced. The old value is removed unless it is state. */
     default void putFailed(Bytes key) {}
 
     /** Like {@link #putFailed(Bytes)}, but an entry that already has the new value may stay. */
     default void putFailed(Bytes key, Bytes value) {}
 
     /**
-     * Reports that any entry may be outdated. State stays, because the caller has learned of the failure, and because
-     * another instance may write new state before the removal.
+     * Reports that a removal has thrown an exception. Another instance may write new state before the removal is made
+     * up for. State is therefore removed only if the local replica has applied its write by now.
      */
+    default void evictionFailed(Bytes key) {}
+
+    /** Like {@link #evictionFailed}, for all entries. */
     default void allFailed() {}
 
     /**

@@ -590,6 +590,18 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
+     * Returns a version that every later write to the given slots will exceed. Returns 0 unless the shard owns all
+     * those slots. May be called from any thread.
+     */
+    public long appliedVersion(int firstSlot, int lastSlot) {
+        long index = appliedIndex();
+        AppliedState present = state;
+        return present.owned.contains(firstSlot) && present.owned.endOfRun(firstSlot) >= lastSlot
+                ? index + present.versionOffset
+                : 0;
+    }
+
+    /**
      * Returns the log time, which is the largest timestamp of all commands applied so far, in milliseconds since 1970.
      * May be called from any thread.
      */
