@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elastickv.embedded.FreePorts;
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.redis.fake.FakeCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,10 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
  * installed Redis server.
  */
 @Tag("ci")
+@Tag(SeedCount.TAG)
 class RedisDifferentialIT {
 
     private static final Path SERVER = Path.of("/usr/bin/redis-server");
-    private static final int COMMANDS = 20_000;
+    private static final int COMMANDS = SeedCount.of("elastickv.commands", 20_000);
 
     private static final Map<String, String[]> PLACEHOLDERS = Map.of(
             "K", new String[] {"{t}a", "{t}b", "{t}c", "{t}d"},

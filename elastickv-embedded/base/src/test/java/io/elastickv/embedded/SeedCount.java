@@ -10,9 +10,19 @@ public final class SeedCount {
 
     /**
      * Returns the value of the system property if it is set. Otherwise, returns {@code all} in the Maven profile
-     * {@code extended}, and a quarter of that number at the earlier levels.
+     * {@code extended}, and {@link #early} at the earlier levels.
      */
     public static int of(String property, int all) {
-        return Integer.getInteger(property, Boolean.getBoolean("test.allSeeds") ? all : (all + 3) / 4);
+        return of(property, all, early(all));
+    }
+
+    /** Like {@link #of(String, int)}, for a test that needs {@code early} seeds to find its planted bugs. */
+    public static int of(String property, int all, int early) {
+        return Integer.getInteger(property, Boolean.getBoolean("test.allSeeds") ? all : early);
+    }
+
+    /** Returns the number of seeds that every build runs, which is an eighth of all seeds. */
+    public static int early(int all) {
+        return (all + 7) / 8;
     }
 }

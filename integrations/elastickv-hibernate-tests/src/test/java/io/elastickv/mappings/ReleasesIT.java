@@ -103,14 +103,23 @@ class ReleasesIT {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            String fax        | transient String fax                           | name, 1, SMALL, street, street
             String door       | transient String door                          | name, 1, SMALL, street, street
             int rating        | double rating                                  | name, 1.0, SMALL, street, street
-            SMALL, LARGE      | LARGE, SMALL                                   | name, 1, LARGE, street, street
             String name       | @Convert(converter = Upper.class) String name  | NAME, 1, SMALL, street, street
             String name       | @org.hibernate.annotations.Formula("fax") String name | fax, 1, SMALL, street, street
-            OrderBy("street") | OrderBy("street desc")                         | name, 1, SMALL, street, way
             READ_WRITE        | NONSTRICT_READ_WRITE                           | name, 1, SMALL, street, street
+            """)
+    @Tag("extended")
+    void furtherChangesAlsoMakeAnotherMapping(String from, String to, String changed, @TempDir Path directory)
+            throws Exception {
+        eachReleaseReadsItsOwnMappingAndTheOtherReleasesUpdates(from, to, changed, directory);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            String fax        | transient String fax                           | name, 1, SMALL, street, street
+            SMALL, LARGE      | LARGE, SMALL                                   | name, 1, LARGE, street, street
+            OrderBy("street") | OrderBy("street desc")                         | name, 1, SMALL, street, way
             """)
     void eachReleaseReadsItsOwnMappingAndTheOtherReleasesUpdates(
             String from, String to, String changed, @TempDir Path directory) throws Exception {

@@ -11,6 +11,7 @@ import io.elastickv.spring.ElastickvCustomizer;
 import io.elastickv.spring.test.ElastickvTest;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -73,6 +74,7 @@ class JGroupsRaftIT {
     }
 
     @Test
+    @Tag("extended")
     void theStarterRunsTheEngineWithoutTheTestAnnotation(@TempDir Path directory) throws Exception {
         List<Integer> ports = FreePorts.choose(2);
         String seeds = "127.0.0.1:" + ports.get(0) + ",127.0.0.1:" + ports.get(1);

@@ -170,6 +170,7 @@ final class LargeSlotMergeIT {
     }
 
     @Test
+    @Tag("extended")
     void theSlotIsRefusedUntilClusterVersion3IsActive() {
         AtomicInteger version = new AtomicInteger(ClusterVersion.SECOND);
         try (LocalCluster cluster = twoShards()

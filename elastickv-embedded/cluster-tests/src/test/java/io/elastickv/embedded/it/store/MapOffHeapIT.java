@@ -29,6 +29,7 @@ class MapOffHeapIT {
     }
 
     @Test
+    @Tag("extended")
     void theKeysOfAMapCanBeLargerThanTheHeap(@TempDir Path directory) {
         try (ProcessCluster cluster = new ProcessCluster(directory, "128m", Map.of("storage", "OFF_HEAP"), 1)) {
             Duration timeout = Duration.ofSeconds(60);

@@ -51,6 +51,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -404,6 +405,7 @@ abstract class StoreContract {
     }
 
     @Test
+    @Tag("once")
     void moreThanAMessageMayHaveIsReadInParts() {
         try (ElastickvNode client = cluster.startClient("reader")) {
             client.awaitReady(Duration.ofSeconds(10));

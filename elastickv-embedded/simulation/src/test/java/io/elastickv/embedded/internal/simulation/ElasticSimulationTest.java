@@ -49,8 +49,9 @@ class ElasticSimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void theSameSeedProducesTheSameRun() {
-        for (int seed = 1; seed < 4; seed++) {
+        for (int seed = 1; seed <= SeedCount.of("sim.replays", 3); seed++) {
             assertThat(digest(seed)).as("seed %d", seed).isEqualTo(digest(seed));
         }
     }

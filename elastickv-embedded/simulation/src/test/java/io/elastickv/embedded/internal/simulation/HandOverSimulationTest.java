@@ -4,6 +4,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -46,9 +47,10 @@ class HandOverSimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void withoutFaultsEveryStopFitsIntoTheGracePeriodOfAPlatform() {
         List<Long> stopNanos = new ArrayList<>();
-        for (int seed = 1; seed <= 10; seed++) {
+        for (int seed = 1; seed <= SeedCount.of("sim.stops", 10); seed++) {
             Simulation simulation = new Simulation(scenario(seed), Mutation.NONE, Set.of());
             simulation.run();
             stopNanos.addAll(simulation.platform.stopNanos);

@@ -191,8 +191,9 @@ class ServicesSimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void theSameSeedProducesTheSameRun() {
-        for (int seed = 1; seed < 11; seed++) {
+        for (int seed = 1; seed <= SeedCount.of("sim.replays", 10); seed++) {
             assertThat(digest(seed)).as("seed %d", seed).isEqualTo(digest(seed));
         }
     }

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.SeedCount;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ClusterLayoutTest {
@@ -311,11 +313,12 @@ class ClusterLayoutTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void whateverTextComesOnlyTheStatedExceptionLeaves() {
         long seed = new Random().nextLong();
         Random random = new Random(seed);
         String text = golden().toText();
-        for (int i = 0; i < 50_000; i++) {
+        for (int i = 0; i < SeedCount.of("layout.texts", 50_000); i++) {
             StringBuilder changed = new StringBuilder(text);
             for (int edits = 1 + random.nextInt(4); edits > 0 && changed.length() > 0; edits--) {
                 int at = random.nextInt(changed.length());

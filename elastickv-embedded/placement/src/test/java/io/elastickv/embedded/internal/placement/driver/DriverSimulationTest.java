@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.placement.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -40,9 +42,10 @@ class DriverSimulationTest {
     private static final long MAX_ERROR_MILLIS = 10 * 3_600_000L;
 
     @Test
+    @Tag(SeedCount.TAG)
     void aClusterComesToRestWholeWhateverHappened() {
         Long one = Long.getLong("sim.seed");
-        int count = one == null ? Integer.getInteger("sim.seeds", SEEDS) : 1;
+        int count = one == null ? SeedCount.of("sim.seeds", SEEDS) : 1;
         Map<String, Integer> seen = new TreeMap<>();
         long first = one == null ? 1 : one;
         for (long seed = first; seed < first + count; seed++) {

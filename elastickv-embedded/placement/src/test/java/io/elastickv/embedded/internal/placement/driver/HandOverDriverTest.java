@@ -308,7 +308,7 @@ class HandOverDriverTest {
 
     @Test
     @Tag("slow")
-    @Tag("ci")
+    @Tag("extended")
     void aThousandRolloutsLeaveTheCatalogNoLargerThanOneDoes() {
         rig = cluster(3, 2);
         rollOut();

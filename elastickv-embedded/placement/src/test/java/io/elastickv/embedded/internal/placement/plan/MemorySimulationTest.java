@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
@@ -109,8 +110,9 @@ class MemorySimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void noRuleTakesANodeOverItsLimitAndRepairResumesWhenThereIsRoom() {
-        for (long seed = 1; seed <= 30; seed++) {
+        for (long seed = 1; seed <= SeedCount.of("memory.seeds", 30); seed++) {
             try {
                 liveThroughTrouble(seed);
             } catch (AssertionError e) {

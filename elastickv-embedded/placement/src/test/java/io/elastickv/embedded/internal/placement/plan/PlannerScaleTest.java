@@ -46,6 +46,7 @@ final class PlannerScaleTest {
     }
 
     @Test
+    @Tag("extended")
     void twoHundredNodesLiveThroughHotSpotsAndLosses() {
         live(200, 2000, 16000, 60);
     }

@@ -271,8 +271,9 @@ final class PlannerSimulationTest {
 
     /** Most clusters start like this, with few shards on few nodes. */
     @Test
+    @Tag(SeedCount.TAG)
     void threeNodesBecomeFiveThatHaveAndLeadAsMuch() {
-        for (int seed = 0; seed < 100; seed++) {
+        for (int seed = 0; seed < SeedCount.of("planner.growth.seeds", 100); seed++) {
             SimulatedCluster cluster = cluster(seed, 3, 1, 16, 1600);
             Arrays.fill(cluster.slotOps, 8);
             cluster.writeShare = seed % 2 == 0 ? 0.5 : 0.9;

@@ -2,10 +2,12 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -142,8 +144,9 @@ final class ShortageTest {
 
     /** A new node must get its fair share of replicas and leaders, even if one shard has most of the load. */
     @Test
+    @Tag(SeedCount.TAG)
     void aNewNodeGetsItsPartOfReplicasAndLeadersWithoutAnyShortage() {
-        for (int seed = 0; seed < 50; seed++) {
+        for (int seed = 0; seed < SeedCount.of("shortage.seeds", 50); seed++) {
             SimulatedCluster cluster = PlannerSimulationTest.cluster(seed, 4, 1, 20, 1000);
             cluster.capacity = CAPACITY;
             cluster.shardNoise = 0.1;

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.placement.plan.model.ShardStamps;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -165,6 +166,7 @@ final class SpreadingTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {0, 0.2})
+    @Tag("extended")
     void aHotSpotThatKeepsMovingLeavesABoundedNumberOfShards(double background) {
         SimulatedCluster cluster = cluster(2, 5, MIB);
         int most = 0;

@@ -267,17 +267,27 @@ class LogRecoveryTest {
 
     @Test
     void aFlippedBitIsRefusedOrInTheLastFrameOrWithoutEffect() {
-        flipEveryByte(written(new Random().nextLong(), 14, 8192));
+        flipBytes(written(new Random().nextLong(), 14, 8192), 1);
     }
 
     @Test
     void aFlippedBitInSegmentsWrittenAgainIsRefusedOrInTheLastFrameOrWithoutEffect() {
+        flipBytes(writtenAgain(), 7);
+    }
+
+    @Test
+    @Tag("extended")
+    void thatHoldsForEveryByteOfSegmentsWrittenAgain() {
+        flipBytes(writtenAgain(), 1);
+    }
+
+    private static Written writtenAgain() {
         long seed = new Random().nextLong();
         Written written = written(seed, 120, 8192, true);
         while (isNotRecycled(written)) {
             written = written(++seed, 120, 8192, true);
         }
-        flipEveryByte(written);
+        return written;
     }
 
     /** Returns whether the last segment has no stale bytes from an earlier use of its file. */
@@ -290,7 +300,8 @@ class LogRecoveryTest {
         return zeros;
     }
 
-    private static void flipEveryByte(Written written) {
+    /** Flips each byte of the headers and of the last frame, and one in {@code stride} of the other bytes. */
+    private static void flipBytes(Written written, int stride) {
         int refused = 0;
         int torn = 0;
         int harmless = 0;
@@ -303,11 +314,14 @@ class LogRecoveryTest {
                 if (at >= 64 && at < HEADER && at % 97 != 0) {
                     continue; // These header bytes are unused.
                 }
+                boolean inLastFrame = file.equals(last.file) && at >= last.start && at < last.end;
+                if (at >= HEADER && !inLastFrame && at % stride != 0) {
+                    continue;
+                }
                 byte[] flipped = content.clone();
                 flipped[at] ^= (byte) (1 << random.nextInt(8));
                 FaultyFiles files = copy(written.files).put(file, flipped);
                 String context = file + " at " + at;
-                boolean inLastFrame = file.equals(last.file) && at >= last.start && at < last.end;
                 try (NodeLog log = NodeLog.open(options(files).withStepping())) {
                     if (written.last().difference(log) == null) {
                         harmless++;

@@ -22,6 +22,9 @@ import org.junit.jupiter.api.Test;
 class FleetSimulationTest implements FleetScripts {
     private static final int LIVES = 200;
 
+    /** Suspended fleets are rare, so every build runs those among this number of seeds. */
+    private static final int SEEDS_FOR_SUSPENSIONS = 50;
+
     @BeforeAll
     static void prepare() {
         InstanceLogs.install();
@@ -34,6 +37,16 @@ class FleetSimulationTest implements FleetScripts {
     }
 
     @Test
+    void furtherSuspendedFleetsKeepThePromise() {
+        for (long seed = SeedCount.early(LIVES); seed < SEEDS_FOR_SUSPENSIONS; seed++) {
+            FleetLife fleet = new FleetLife(seed, 0, Life.Bug.NONE, false);
+            if (fleet.kind == Outage.Kind.SUSPENDED) {
+                assertThat(fleet.run()).as("-Dsim.seed=%d", seed).isNull();
+            }
+        }
+    }
+
+    @Test
     @Tag("extended")
     void fiftyInstancesKeepThePromise() {
         assertKept(2, 50);
@@ -41,21 +54,27 @@ class FleetSimulationTest implements FleetScripts {
 
     @Test
     void theLivesOfEveryBuildFindARuleThatCountsVoters() {
-        assertFound(Life.Bug.RULE_COUNTS_VOTERS, kind -> true, LifeChecks.WORD_OF_LOSS, LifeChecks.NEEDLESS_LOSS);
+        assertFound(
+                Life.Bug.RULE_COUNTS_VOTERS,
+                SeedCount.early(LIVES),
+                kind -> true,
+                LifeChecks.WORD_OF_LOSS,
+                LifeChecks.NEEDLESS_LOSS);
     }
 
     @Test
     void theLivesOfEveryBuildFindAFenceWithOneClock() {
         assertFound(
                 Life.Bug.FENCE_HAS_ONE_CLOCK,
+                SEEDS_FOR_SUSPENSIONS,
                 Outage.Kind.SUSPENDED::equals,
                 Counters.TWO_CLUSTERS,
                 CounterHistory.LOST_WRITE);
     }
 
     /** Searches the small fleets first. Leases have their own clocks, so lives with leases prove nothing here. */
-    private static void assertFound(Life.Bug bug, Predicate<Outage.Kind> kinds, String... violations) {
-        boolean found = LongStream.range(0, LIVES / 4)
+    private static void assertFound(Life.Bug bug, int seeds, Predicate<Outage.Kind> kinds, String... violations) {
+        boolean found = LongStream.range(0, seeds)
                 .mapToObj(seed -> new FleetLife(seed, 0, bug, false))
                 .filter(fleet -> kinds.test(fleet.kind) && !fleet.life.leaseReads)
                 .sorted(Comparator.comparing(fleet -> fleet.size > 3))

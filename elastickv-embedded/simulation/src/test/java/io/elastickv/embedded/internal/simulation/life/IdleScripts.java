@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 /** Scripted lives for the cost and the failure detection of an idle cluster. All durations are virtual. */
 interface IdleScripts {
     @Test
-    default void twelveIdleNodesSendFewMessages() {
-        assertIdleCost(12, 50);
+    default void threeIdleNodesSendFewMessages() {
+        assertIdleCost(3, 20);
     }
 
     @Test
     @Tag("extended")
-    default void threeAndFiftyIdleNodesSendFewMessages() {
-        assertIdleCost(3, 20);
+    default void twelveAndFiftyIdleNodesSendFewMessages() {
+        assertIdleCost(12, 50);
         assertIdleCost(50, 80);
     }
 

@@ -69,7 +69,7 @@ class LifeSimulationTest
     void thePromisesHoldAndTheClusterSettles() {
         Long only = Long.getLong("sim.seed");
         long first = only != null ? only : Long.getLong("sim.first", 0);
-        long end = first + (only != null ? 1 : SeedCount.of("sim.lives", LIVES));
+        long end = first + (only != null ? 1 : SeedCount.of("sim.lives", LIVES, LIVES / 4));
         long readsAtOnce = 0;
         long releases = 0;
         List<Long> failed = new ArrayList<>();

@@ -100,6 +100,11 @@ interface LogUpkeepScripts {
     @Test
     default void aBusyInstanceSendsAtMostTwoBilledRequestsPerSecond() {
         countRequests(2, 100);
+    }
+
+    @Test
+    @Tag("extended")
+    default void manyShardsWithLargeValuesAlsoNeedAtMostTwoBilledRequestsPerSecond() {
         countRequests(8, 50_000);
     }
 
