@@ -66,9 +66,12 @@ class CacheOutageIT {
             }
             other.getCache("plain").putIfAbsent("state", "old");
             other.getCache("plain").putIfAbsent("rewritten state", "old");
-            List<String> withState = List.of("plain", "background", "flooded in background", "cleared", "unevictable");
+            List<String> withState = List.of("plain", "background", "cleared", "unevictable");
             withState.forEach(name -> other.getCache(name).putIfAbsent("evicted state", "old"));
             other.getCache("flooded").put("evicted", "old");
+            // This key is too long for the room that the keys of the failed background writes leave.
+            String longKey = "x".repeat(40_000);
+            other.getCache("flooded in background").putIfAbsent(longKey, "old");
             await().atMost(WAIT)
                     .until(() -> cutOff.getCache("near").get("kept") != null
                             && cutOff.nearCacheStatistics("near").orElseThrow().hits() > 0);
@@ -115,7 +118,7 @@ class CacheOutageIT {
             IntStream.range(0, 1_200).forEach(i -> fails(() -> flooded.evict(i + "x".repeat(900))));
             fails(() -> flooded.evict("evicted"));
             failMoreWritesThanAreRemembered(cutOff, "flooded in background");
-            cutOff.getCache("flooded in background").evict("evicted state");
+            cutOff.getCache("flooded in background").evict(longKey);
             assertThat(cutOff.getCache("near").get("kept", String.class)).isEqualTo("old");
 
             cluster.heal();
@@ -134,7 +137,8 @@ class CacheOutageIT {
             }
             await().atMost(WAIT)
                     .until(() -> other.getCache("cleared").get("kept") == null
-                            && other.getCache("flooded").get("evicted") == null);
+                            && other.getCache("flooded").get("evicted") == null
+                            && other.getCache("flooded in background").get(longKey) == null);
             for (String name : withState) {
                 await(name).atMost(WAIT).until(() -> other.getCache(name).get("evicted state") == null);
             }
