@@ -97,9 +97,15 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
     /** Returns up to which size one large entry may exceed {@link #logShareBytes}. */
     public long logMostBytes() {
         // Waiting would not help while the log is as short as it gets, so one entry may then use a part of the margin.
-        long beyondCheckpoint = slackBytes() - logBytes + marginBytes() - ReserveFile.LEAST_BYTES;
-        long single = Math.max(logShareBytes() + SMALL_ENTRY_BYTES, isLogTooLarge() ? 0 : beyondCheckpoint);
+        long single = Math.max(logShareBytes() + SMALL_ENTRY_BYTES, isLogTooLarge() ? 0 : beyondCheckpointBytes());
         return Math.max(logRoomBytes(), admitsSmallEntries() ? single : 0);
+    }
+
+    /**
+     * Returns the space that the next checkpoint of the largest replica leaves, which is negative if it does not fit.
+     */
+    private long beyondCheckpointBytes() {
+        return slackBytes() - logBytes + marginBytes() - ReserveFile.LEAST_BYTES;
     }
 
     /** Returns the size of an entry that a follower takes if waiting for a checkpoint would not make room. */
@@ -110,11 +116,14 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
     }
 
     /**
-     * Returns whether a few small entries, such as deletes and renewals of locks, may use half of the margin. If no
-     * checkpoint fits anyway, only deletes can help, so small entries may then use all but the space for a restart.
+     * Returns whether a few small entries, such as deletes and renewals of locks, may use a part of the margin. They
+     * stop while a checkpoint still fits. If no checkpoint fits anyway, only deletes can help, so small entries may
+     * then use all but the space for a restart.
      */
     private boolean admitsSmallEntries() {
-        return freeBytes > marginBytes() / 2 && (logRoomBytes() > -marginBytes() / 2 || slackBytes() < marginBytes());
+        boolean onlyDeletesHelp = slackBytes() < marginBytes() || beyondCheckpointBytes() <= 0;
+        return freeBytes > marginBytes() / 2
+                && (onlyDeletesHelp || logRoomBytes() > (ReserveFile.LEAST_BYTES - marginBytes()) / 2);
     }
 
     /**

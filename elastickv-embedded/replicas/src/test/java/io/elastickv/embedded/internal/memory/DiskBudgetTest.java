@@ -52,4 +52,22 @@ final class DiskBudgetTest {
     void deletesPassEvenIfNoCheckpointFits() {
         assertThat(budget(20, 5, 700).logShareBytes()).isPositive();
     }
+
+    @Test
+    void deletesPassWheneverALongLogLeavesNoRoomForACheckpoint() {
+        for (long free = 2; free <= 10; free++) {
+            DiskBudget budget = budget(free, 20, 32);
+
+            assertThat(budget.cannotShortenLog()).isTrue();
+            assertThat(budget.logShareBytes()).as("with %d MiB free", free).isPositive();
+        }
+    }
+
+    @Test
+    void smallEntriesStopWhileTheCheckpointStillFits() {
+        DiskBudget budget = new DiskBudget(10 * MIB + MIB / 4, 20 * MIB, 32 * MIB, 32 * MIB, 8 * MIB);
+
+        assertThat(budget.cannotShortenLog()).isFalse();
+        assertThat(budget.logShareBytes()).isZero();
+    }
 }
