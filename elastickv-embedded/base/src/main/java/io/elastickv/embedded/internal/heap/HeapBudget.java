@@ -48,6 +48,9 @@ public final class HeapBudget {
 
     private static final double ALARM_STEP = 0.05;
 
+    /** On a heap that needs longer for a clearing, the writes cannot use up the remaining room so fast. */
+    private static final long MAX_DELAY_NANOS = 1_000_000_000;
+
     /** A value that is being written exists this often, in addition to its stored copy. */
     private static final int COPIES_OF_VALUE = 3;
 
@@ -87,6 +90,8 @@ public final class HeapBudget {
     private volatile long applicationBytes;
     private volatile long dataBytes;
     private volatile long expectedBytes;
+    private volatile boolean delaying;
+    private volatile long delayEndNanos;
     private volatile long dataLimitBytes = UNMEASURED;
 
     /** The least total of data, caches and clients since the latest requested collection. Guarded by this. */
@@ -157,6 +162,11 @@ public final class HeapBudget {
         return Math.min(maxDataBytes(heapBytes), dataLimitBytes);
     }
 
+    /** Returns whether writes should wait, because they could reach a limit that soft references have lowered. */
+    public boolean delaysWrites() {
+        return delaying && nanos.getAsLong() - delayEndNanos < 0;
+    }
+
     /** Returns the amount of data on the heap from which the JVM is in danger. */
     public long utmostDataBytes() {
         return heapBytes - heapBytes / 20 - applicationBytes;
@@ -218,8 +228,11 @@ public final class HeapBudget {
             // A limit that has just fallen applies only after the clearing.
             dataLimitBytes = Math.max(limit, Math.min(dataLimitBytes, storedBytes + heapBytes / 16));
             dataBytes = storedBytes;
+            delayEndNanos = nanos.getAsLong() + MAX_DELAY_NANOS;
+            delaying = true;
             return false;
         }
+        delaying = false;
         dataBytes = storedBytes;
         applicationBytes = firmBytes;
         dataLimitBytes = limit < maxDataBytes(heapBytes) ? Math.max(limit - expectedBytes, limit / 2) : limit;

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the results of collections from the JVM's management beans. Only one thread at a time may read. */
+/** Reads the results of collections from the JVM's management beans. Thread-safe. */
 final class JvmCollector implements Collector {
     /** The beans that count complete collections during which the application is paused. */
     private static final Set<String> PAUSING =
@@ -40,13 +40,25 @@ final class JvmCollector implements Collector {
     private long collections;
     private long completeCollections = sumOfComplete(GarbageCollectorMXBean::getCollectionCount);
 
-    // The figures at the previous reading, which only a concurrent collector needs.
-    private long readNanos = System.nanoTime();
     private long collectingMillis = collectingMillis();
-    private long allocatedBytes = concurrent ? allocatedBytes() : 0;
+
+    /** Only a concurrent collector needs the allocations. */
+    private final @Nullable Allocations allocations = concurrent ? new Allocations() : null;
+
+    /** The reading right after a clearing. An application may refill its cache before the next call of read. */
+    private @Nullable Reading afterClearing;
 
     @Override
-    public @Nullable Reading read() {
+    public synchronized @Nullable Reading read() {
+        Reading reading = afterClearing;
+        afterClearing = null;
+        return reading != null ? reading : readPools();
+    }
+
+    private @Nullable Reading readPools() {
+        if (allocations != null) {
+            allocations.sample(System.nanoTime(), allocatedBytes());
+        }
         long count = count();
         if (count == collections) {
             return null;
@@ -66,24 +78,14 @@ final class JvmCollector implements Collector {
         if (count() != count) {
             return null; // The pools were read before and after another collection.
         }
-        long unexamined = concurrent ? allocatedPerCycle(count - collections) : 0;
+        // A cycle leaves the objects that were allocated meanwhile, although most are garbage.
+        long millis = collectingMillis();
+        long cycleNanos = (millis - collectingMillis) * 1_000_000 / (count - collections);
+        long unexamined = allocations == null ? 0 : allocations.during(cycleNanos);
+        collectingMillis = millis;
         collections = count;
         completeCollections = completeCount;
         return new Reading(Math.max(0, used - unexamined), complete);
-    }
-
-    /** Estimates the bytes that were allocated during a cycle. The cycle leaves them, although most are garbage. */
-    private long allocatedPerCycle(long cycles) {
-        long nowNanos = System.nanoTime();
-        long millis = collectingMillis();
-        long allocated = allocatedBytes();
-        double collectingShare = Math.min(1, 1e6 * (double) (millis - collectingMillis) / (nowNanos - readNanos + 1));
-        // The sum falls when a thread ends.
-        long perCycle = (long) (collectingShare * (double) Math.max(0, allocated - allocatedBytes)) / cycles;
-        readNanos = nowNanos;
-        collectingMillis = millis;
-        allocatedBytes = allocated;
-        return perCycle;
     }
 
     private static long allocatedBytes() {
@@ -121,22 +123,27 @@ final class JvmCollector implements Collector {
 
     @Override
     public CompletableFuture<?> collect() {
-        return collectAfter(() -> {});
+        return start(System::gc);
     }
 
     @Override
     public CompletableFuture<?> clearSoftReferences() {
-        return collectAfter(() -> SoftClearing.run(collectors, !concurrent));
+        return start(() -> {
+            SoftClearing.run(!concurrent);
+            System.gc();
+            synchronized (this) {
+                afterClearing = readPools();
+            }
+        });
     }
 
-    private static CompletableFuture<?> collectAfter(Runnable preparation) {
+    private static CompletableFuture<?> start(Runnable collection) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         // A concurrent collector blocks the calling thread for a whole cycle.
         Thread thread = new Thread(
                 () -> {
                     try {
-                        preparation.run();
-                        System.gc();
+                        collection.run();
                     } finally {
                         ended.complete(true);
                     }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * clearing the references reveals that part, so the budget asks shortly before it would refuse writes. Not thread-safe.
  */
 final class SoftHeap {
-    /** The pause after a clearing that has freed nothing is a minute, or this multiple of its duration. */
+    /** The pause after a clearing that has not made room is a minute, or this multiple of its duration. */
     private static final int PAUSE_FACTOR = 50;
 
     private static final long PAUSE_NANOS = 60_000_000_000L;
@@ -19,6 +19,7 @@ final class SoftHeap {
     private final long marginBytes;
 
     private @Nullable CompletableFuture<?> clearing;
+    private boolean hasJustEnded;
     private long beganNanos;
     private long allowedNanos;
 
@@ -42,13 +43,12 @@ final class SoftHeap {
 
     /** Takes note of the present sizes, and returns the part of the application that is not known to be soft. */
     long firmPartOf(long applicationBytes, long dataNowBytes) {
-        if (clearing != null) {
+        hasJustEnded = clearing != null;
+        if (hasJustEnded) {
             clearing = null;
             dataBytes = dataNowBytes;
             firmBytes = applicationBytes;
             freedBytes = beforeBytes - applicationBytes > marginBytes ? beforeBytes - applicationBytes : 0;
-            long now = nanos.getAsLong();
-            allowedNanos = now + (freedBytes > 0 ? 0 : Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - beganNanos)));
         }
         firmBytes = Math.min(firmBytes, applicationBytes + marginBytes);
         // The application may have replaced its soft objects by others, so the data can take their room only in steps.
@@ -59,15 +59,20 @@ final class SoftHeap {
     }
 
     /**
-     * Starts a clearing if the application has grown since the latest one, and returns whether it has started.
+     * Starts a clearing if the application has grown since the latest one, and returns whether it has started. Call
+     * this method only if the data is short of room.
      *
      * @param presumedFirmBytes the result of {@link #firmPartOf}
      */
     boolean clearIfGrown(long applicationBytes, long presumedFirmBytes) {
-        if (presumedFirmBytes - firmBytes <= marginBytes || nanos.getAsLong() - allowedNanos < 0) {
+        long now = nanos.getAsLong();
+        if (hasJustEnded) {
+            allowedNanos = now + Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - beganNanos));
+        }
+        if (presumedFirmBytes - firmBytes <= marginBytes || now - allowedNanos < 0) {
             return false;
         }
-        beganNanos = nanos.getAsLong();
+        beganNanos = now;
         beforeBytes = applicationBytes;
         clearing = collector.clearSoftReferences();
         return true;

@@ -31,6 +31,7 @@ class HeapBudgetTest {
         boolean ignoresRequests;
         int requests;
         int clearings;
+        CompletableFuture<?> clearing = CompletableFuture.completedFuture(true);
 
         void run(boolean complete) {
             garbage = complete ? 0 : garbage;
@@ -60,7 +61,7 @@ class HeapBudgetTest {
             clearings++;
             soft = 0;
             run(true);
-            return CompletableFuture.completedFuture(true);
+            return clearing;
         }
     }
 
@@ -134,6 +135,22 @@ class HeapBudgetTest {
         passSeconds(600);
 
         assertThat(collector.clearings).isOne();
+    }
+
+    @Test
+    void writesWaitOnlyForTheClearingAndAtMostForASecond() {
+        collector.clearing = new CompletableFuture<>();
+        application = 450 * MIB;
+        while (collector.clearings == 0) {
+            assertThat(budget.delaysWrites()).isFalse();
+            data += 5 * MIB;
+            tick();
+        }
+        assertThat(budget.delaysWrites()).isTrue();
+
+        passSeconds(1);
+
+        assertThat(budget.delaysWrites()).isFalse();
     }
 
     @Test

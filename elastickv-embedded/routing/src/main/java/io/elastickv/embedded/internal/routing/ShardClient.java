@@ -8,6 +8,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.List;
@@ -232,6 +233,11 @@ public final class ShardClient implements EventLoop.Ticker {
             return;
         }
         if (operation instanceof ShardOperation.Write write) {
+            if (HeapBudget.JVM.delaysWrites()) {
+                write.lastProblem = "the write was waiting for a garbage collection on this node";
+                retryIn(write, Backoff.QUICK.jitteredNanos(1, jitter));
+                return;
+            }
             if (!admission.maySend(write)) {
                 write.overloaded = true;
                 write.lastProblem = "the write was waiting for other large writes from this node";
