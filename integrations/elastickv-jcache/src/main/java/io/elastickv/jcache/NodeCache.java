@@ -209,7 +209,8 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public @Nullable V getAndRemove(K key) {
         checkOpen();
-        return spans.call("getAndRemove", () -> removing(key, () -> getAnd(key, null, Draft::remove)));
+        // The caller of a failed call has not received the value, so state must stay.
+        return spans.call("getAndRemove", () -> replacing(key, () -> getAnd(key, null, Draft::remove)));
     }
 
     @Override

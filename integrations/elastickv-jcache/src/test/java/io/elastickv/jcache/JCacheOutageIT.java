@@ -60,6 +60,7 @@ class JCacheOutageIT {
                     () -> cutOff.put("replaced", "new"),
                     () -> cutOff.putAll(Map.of("bulk", "new")),
                     () -> cutOff.replace("state", "old", "new"),
+                    () -> cutOff.getAndRemove("state"),
                     cleared::clear);
             calls.forEach(call -> assertThatThrownBy(call::run).isInstanceOf(CacheException.class));
             other.put("rewritten state", "new");
