@@ -54,9 +54,9 @@ final class ReplicaIndex {
     private final BitSet staleSlots = new BitSet();
     private final StoredBytes.Account whileBuilding = StoredBytes.INDEX_BUILDS.open();
     private final StoredBytes.Account whenBuilt = StoredBytes.HEAP.open();
-    private final StoredBytes.Account whenCaughtUp = StoredBytes.INDEX_BACKLOGS.open();
+    private final StoredBytes.Account expectedGrowth = StoredBytes.INDEX_BACKLOGS.open();
 
-    /** The approximate number of changes that the table lacks. */
+    /** The approximate number of changes that the worker has not applied yet. */
     private final AtomicLong backlog = new AtomicLong();
 
     /** The table's recent growth per change. Written by the worker only. */
@@ -78,14 +78,16 @@ final class ReplicaIndex {
         this.prefix = prefix;
         this.table = new IndexTable(prefix);
         this.changes = machine.mapChanges().subscribe(prefix, freeBacklogBytes, () -> {
-            expect(backlog.incrementAndGet());
+            reportExpectedGrowth(backlog.incrementAndGet());
             wake.run();
         });
     }
 
     /** Tells the heap's budget how much the table will grow, so that a lagging index does not take the reserve. */
-    private void expect(long changeCount) {
-        whenCaughtUp.set(closed ? 0 : (long) (Math.max(0, bytesPerChange) * (double) Math.max(0, changeCount)));
+    private void reportExpectedGrowth(long changeCount) {
+        long bytes = (long) (Math.max(0, bytesPerChange) * (double) Math.max(0, changeCount));
+        // Many changes may concern the same keys, so the table is assumed to double at most.
+        expectedGrowth.set(closed || !isBuilt() ? 0 : Math.min(bytes, table.bytes()));
     }
 
     boolean isBuilt() {
@@ -200,7 +202,7 @@ final class ReplicaIndex {
         double mean = bytesPerChange;
         bytesPerChange = mean + ((double) (table.bytes() - before) - mean) / AVERAGED_CHANGES;
         if (isBuilt()) {
-            expect(backlog.decrementAndGet());
+            reportExpectedGrowth(backlog.decrementAndGet());
         }
         if (terms.failed()) {
             lastFailedKey.set(entry.key());
@@ -220,7 +222,7 @@ final class ReplicaIndex {
         }
         appliedSequence = takenSequence;
         backlog.set(changes.sequence() - takenSequence);
-        expect(backlog.get());
+        reportExpectedGrowth(backlog.get());
         countMemory();
         releaseWaiters();
         return false;
@@ -291,7 +293,7 @@ final class ReplicaIndex {
         // Queries must notice the end before the sequence stops growing.
         closed = true;
         changes.cancel();
-        expect(0);
+        reportExpectedGrowth(0);
         countMemory();
         releaseWaiters();
     }

@@ -19,7 +19,7 @@ public final class StoredBytes {
      */
     public static final StoredBytes INDEX_BUILDS = new StoredBytes();
 
-    /** The heap that indexes will probably take when they have caught up with the writes. */
+    /** The additional heap that indexes will probably take when they have caught up with the writes. */
     public static final StoredBytes INDEX_BACKLOGS = new StoredBytes();
 
     /**
