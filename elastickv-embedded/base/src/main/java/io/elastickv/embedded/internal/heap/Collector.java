@@ -18,8 +18,8 @@ interface Collector {
         }
 
         @Override
-        public CompletableFuture<?> clearSoftReferences() {
-            return collect();
+        public CompletableFuture<Boolean> clearSoftReferences() {
+            return CompletableFuture.completedFuture(false);
         }
     };
 
@@ -43,6 +43,9 @@ interface Collector {
     /** Asks for a complete collection, which the JVM may ignore. Does not block. The future never fails. */
     CompletableFuture<?> collect();
 
-    /** Like {@link #collect}, but also tries to free the objects that only soft references reach. */
-    CompletableFuture<?> clearSoftReferences();
+    /**
+     * Like {@link #collect}, but also frees the objects that only soft references reach. The result is false if that is
+     * not safe at present.
+     */
+    CompletableFuture<Boolean> clearSoftReferences();
 }

@@ -30,7 +30,7 @@ public final class HeapBudget {
     public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
     /** The system property that hides the application from the budget, so that the data has its whole maximum. */
-    private static final String IGNORE_APPLICATION = "elastickv.heap.ignoreApplication";
+    public static final String IGNORE_APPLICATION = "elastickv.heap.ignoreApplication";
 
     public static final HeapBudget JVM = new HeapBudget(HEAP_BYTES, HeapBudget::collectorOfJvm, System::nanoTime);
 
@@ -48,8 +48,10 @@ public final class HeapBudget {
 
     private static final double ALARM_STEP = 0.05;
 
-    /** On a heap that needs longer for a clearing, the writes cannot use up the remaining room so fast. */
+    /** Only a large heap needs more time for a clearing, and a large heap has enough room for the writes. */
     private static final long MAX_DELAY_NANOS = 1_000_000_000;
+
+    private static final int DELAYED_BYTES = 2 << 10;
 
     /** A value that is being written exists this often, in addition to its stored copy. */
     private static final int COPIES_OF_VALUE = 3;
@@ -162,9 +164,17 @@ public final class HeapBudget {
         return Math.min(maxDataBytes(heapBytes), dataLimitBytes);
     }
 
-    /** Returns whether writes should wait, because they could reach a limit that soft references have lowered. */
-    public boolean delaysWrites() {
-        return delaying && nanos.getAsLong() - delayEndNanos < 0;
+    /**
+     * Returns whether a write should wait until the soft references are cleared, because the data could otherwise reach
+     * a limit that those references have lowered. Small writes, such as deletes and renewals of locks, never wait.
+     *
+     * @param remainingNanos the time until the write's deadline
+     */
+    public boolean delays(int writeBytes, long remainingNanos) {
+        return delaying
+                && writeBytes >= DELAYED_BYTES
+                && remainingNanos > MAX_DELAY_NANOS
+                && nanos.getAsLong() - delayEndNanos < 0;
     }
 
     /** Returns the amount of data on the heap from which the JVM is in danger. */
@@ -221,10 +231,10 @@ public final class HeapBudget {
             cachedBytes += entry.use == HeapUse.CACHES ? held : 0;
         }
         other.update(storedBytes + heldBytes);
-        long firmBytes = other.soft.firmPartOf(other.bytes, storedBytes);
+        long strongBytes = other.soft.strongPartOf(other.bytes, storedBytes);
         // The other accounts give way to the data.
-        long limit = dataLimitBeside(firmBytes + keptBytes);
-        if (isAboutToRefuse(storedBytes, limit) && other.soft.clearIfGrown(other.bytes, firmBytes)) {
+        long limit = dataLimitBeside(strongBytes + keptBytes);
+        if (isAboutToRefuse(storedBytes, limit) && other.soft.clearIfGrown(other.bytes, strongBytes)) {
             // A limit that has just fallen applies only after the clearing.
             dataLimitBytes = Math.max(limit, Math.min(dataLimitBytes, storedBytes + heapBytes / 16));
             dataBytes = storedBytes;
@@ -234,9 +244,9 @@ public final class HeapBudget {
         }
         delaying = false;
         dataBytes = storedBytes;
-        applicationBytes = firmBytes;
+        applicationBytes = strongBytes;
         dataLimitBytes = limit < maxDataBytes(heapBytes) ? Math.max(limit - expectedBytes, limit / 2) : limit;
-        roomBytes = heapBytes - headroomBytes - firmBytes - storedBytes;
+        roomBytes = heapBytes - headroomBytes - strongBytes - storedBytes;
         long boundBytes = Math.min(other.boundBytes, (long) (ALARM * (double) heapBytes) - storedBytes);
         burstRoomBytes = roomBytes - Math.max(0, boundBytes - other.bytes);
         long lastingBytes = storedBytes + keptBytes + cachedBytes;

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -123,29 +124,35 @@ final class JvmCollector implements Collector {
 
     @Override
     public CompletableFuture<?> collect() {
-        return start(System::gc);
+        return start(() -> {
+            System.gc();
+            return true;
+        });
     }
 
     @Override
-    public CompletableFuture<?> clearSoftReferences() {
+    public CompletableFuture<Boolean> clearSoftReferences() {
         return start(() -> {
-            SoftClearing.run(!concurrent);
+            if (!SoftClearing.run(!concurrent)) {
+                return false;
+            }
             System.gc();
             synchronized (this) {
                 afterClearing = readPools();
             }
+            return true;
         });
     }
 
-    private static CompletableFuture<?> start(Runnable collection) {
+    private static CompletableFuture<Boolean> start(BooleanSupplier collection) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         // A concurrent collector blocks the calling thread for a whole cycle.
         Thread thread = new Thread(
                 () -> {
                     try {
-                        collection.run();
+                        ended.complete(collection.getAsBoolean());
                     } finally {
-                        ended.complete(true);
+                        ended.complete(false);
                     }
                 },
                 "elastickv-heap");

@@ -33,11 +33,11 @@ final class SoftClearing {
     private SoftClearing() {}
 
     /**
-     * Blocks until the soft references are cleared, or until clearing them has turned out to be unsafe.
+     * Blocks until the soft references are cleared. Returns false if clearing them has turned out to be unsafe.
      *
      * @param pausing whether the collector pauses the application for a complete collection
      */
-    static void run(boolean pausing) {
+    static boolean run(boolean pausing) {
         List<SoftReference<byte[]>> arrays = new ArrayList<>();
         int samplesLeft = pausing ? SAMPLES : 0;
         int busySamples = 0;
@@ -55,6 +55,7 @@ final class SoftClearing {
             }
         }
         arrays.forEach(SoftReference::clear);
+        return busySamples <= TOLERATED_SAMPLES;
     }
 
     private static boolean isNativeCodeBusy() {

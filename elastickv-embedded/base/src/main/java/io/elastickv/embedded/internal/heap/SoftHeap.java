@@ -14,11 +14,14 @@ final class SoftHeap {
 
     private static final long PAUSE_NANOS = 60_000_000_000L;
 
+    /** The pause after a clearing has been given up, which costs little. */
+    private static final long RETRY_NANOS = 1_000_000_000L;
+
     private final Collector collector;
     private final LongSupplier nanos;
     private final long marginBytes;
 
-    private @Nullable CompletableFuture<?> clearing;
+    private @Nullable CompletableFuture<Boolean> clearing;
     private boolean hasJustEnded;
     private long beganNanos;
     private long allowedNanos;
@@ -26,7 +29,7 @@ final class SoftHeap {
     // The figures of the latest clearing.
     private long dataBytes;
     private long beforeBytes;
-    private long firmBytes;
+    private long strongBytes;
     private long freedBytes;
 
     SoftHeap(Collector collector, LongSupplier nanos, long marginBytes) {
@@ -41,20 +44,23 @@ final class SoftHeap {
         return clearing != null && !clearing.isDone();
     }
 
-    /** Takes note of the present sizes, and returns the part of the application that is not known to be soft. */
-    long firmPartOf(long applicationBytes, long dataNowBytes) {
-        hasJustEnded = clearing != null;
+    /** Records the present sizes, and returns the part of the application that is not known to be soft. */
+    long strongPartOf(long applicationBytes, long dataNowBytes) {
+        hasJustEnded = clearing != null && clearing.join();
+        if (clearing != null && !hasJustEnded) {
+            allowedNanos = nanos.getAsLong() + RETRY_NANOS;
+        }
+        clearing = null;
         if (hasJustEnded) {
-            clearing = null;
             dataBytes = dataNowBytes;
-            firmBytes = applicationBytes;
+            strongBytes = applicationBytes;
             freedBytes = beforeBytes - applicationBytes > marginBytes ? beforeBytes - applicationBytes : 0;
         }
-        firmBytes = Math.min(firmBytes, applicationBytes + marginBytes);
+        strongBytes = Math.min(strongBytes, applicationBytes + marginBytes);
         // The application may have replaced its soft objects by others, so the data can take their room only in steps.
-        boolean recent = dataNowBytes <= dataBytes + marginBytes;
-        return recent
-                ? Math.max(Math.min(firmBytes, applicationBytes), applicationBytes - freedBytes)
+        boolean isStillValid = dataNowBytes <= dataBytes + marginBytes;
+        return isStillValid
+                ? Math.max(Math.min(strongBytes, applicationBytes), applicationBytes - freedBytes)
                 : applicationBytes;
     }
 
@@ -62,14 +68,14 @@ final class SoftHeap {
      * Starts a clearing if the application has grown since the latest one, and returns whether it has started. Call
      * this method only if the data is short of room.
      *
-     * @param presumedFirmBytes the result of {@link #firmPartOf}
+     * @param presumedStrongBytes the result of {@link #strongPartOf}
      */
-    boolean clearIfGrown(long applicationBytes, long presumedFirmBytes) {
+    boolean clearIfGrown(long applicationBytes, long presumedStrongBytes) {
         long now = nanos.getAsLong();
         if (hasJustEnded) {
             allowedNanos = now + Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - beganNanos));
         }
-        if (presumedFirmBytes - firmBytes <= marginBytes || now - allowedNanos < 0) {
+        if (presumedStrongBytes - strongBytes <= marginBytes || now - allowedNanos < 0) {
             return false;
         }
         beganNanos = now;

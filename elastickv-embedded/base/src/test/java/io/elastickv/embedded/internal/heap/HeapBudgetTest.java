@@ -31,7 +31,7 @@ class HeapBudgetTest {
         boolean ignoresRequests;
         int requests;
         int clearings;
-        CompletableFuture<?> clearing = CompletableFuture.completedFuture(true);
+        CompletableFuture<Boolean> clearing = CompletableFuture.completedFuture(true);
 
         void run(boolean complete) {
             garbage = complete ? 0 : garbage;
@@ -57,9 +57,9 @@ class HeapBudgetTest {
         }
 
         @Override
-        public CompletableFuture<?> clearSoftReferences() {
+        public CompletableFuture<Boolean> clearSoftReferences() {
             clearings++;
-            soft = 0;
+            soft = clearing.getNow(true) ? 0 : soft;
             run(true);
             return clearing;
         }
@@ -138,19 +138,36 @@ class HeapBudgetTest {
     }
 
     @Test
-    void writesWaitOnlyForTheClearingAndAtMostForASecond() {
+    void largeWritesWaitForTheClearingForAtMostASecond() {
         collector.clearing = new CompletableFuture<>();
         application = 450 * MIB;
         while (collector.clearings == 0) {
-            assertThat(budget.delaysWrites()).isFalse();
+            assertThat(budget.delays(50_000, 10_000_000_000L)).isFalse();
             data += 5 * MIB;
             tick();
         }
-        assertThat(budget.delaysWrites()).isTrue();
+        assertThat(budget.delays(50_000, 10_000_000_000L)).isTrue();
+
+        assertThat(budget.delays(100, 10_000_000_000L)).isFalse();
+        assertThat(budget.delays(50_000, 500_000_000L)).isFalse();
 
         passSeconds(1);
 
-        assertThat(budget.delaysWrites()).isFalse();
+        assertThat(budget.delays(50_000, 10_000_000_000L)).isFalse();
+    }
+
+    @Test
+    void aClearingThatWasUnsafeIsRepeated() {
+        collector.clearing = CompletableFuture.completedFuture(false);
+        soft = 600 * MIB;
+        fill();
+        passSeconds(10);
+        assertThat(budget.dataLimitBytes()).isLessThanOrEqualTo(data);
+
+        collector.clearing = CompletableFuture.completedFuture(true);
+        passSeconds(2);
+
+        assertThat(budget.dataLimitBytes()).isEqualTo(MAX_DATA);
     }
 
     @Test

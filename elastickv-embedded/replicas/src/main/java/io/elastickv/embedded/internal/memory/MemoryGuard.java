@@ -357,7 +357,8 @@ public final class MemoryGuard {
                     + (HeapBudget.HEAP_BYTES >> 20) + " MiB, which leaves " + (heapLimit >> 20)
                     + " MiB for entries and indexes on the heap. Delete data, add nodes, "
                     + (processBytes == null && disk == null ? "use off-heap storage, " : "")
-                    + "or raise -Xmx.";
+                    + "or raise -Xmx. If soft references hold that heap, set -D" + HeapBudget.IGNORE_APPLICATION
+                    + "=true.";
         }
         if (disk != null) {
             return reaches(stored, limitBytes)

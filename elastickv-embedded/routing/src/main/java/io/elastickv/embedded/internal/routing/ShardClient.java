@@ -233,7 +233,7 @@ public final class ShardClient implements EventLoop.Ticker {
             return;
         }
         if (operation instanceof ShardOperation.Write write) {
-            if (HeapBudget.JVM.delaysWrites()) {
+            if (HeapBudget.JVM.delays(Math.max(write.admittedBytes, write.reservedBytes), write.deadlineNanos - now)) {
                 write.lastProblem = "the write was waiting for a garbage collection on this node";
                 retryIn(write, Backoff.QUICK.jitteredNanos(1, jitter));
                 return;

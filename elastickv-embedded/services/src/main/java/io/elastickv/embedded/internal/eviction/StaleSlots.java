@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements {@link StaleEntries} with one bit per slot, so that an outage of any length needs the same memory. A
  * repair removes all copies from a marked slot, because a cache may lose any copy. State is removed after a failed
- * background write, whose caller got no exception. After a removal that has thrown, the versions decide: state is
- * removed only if the state is known to be older than the failure.
+ * background write, whose caller got no exception. After a removal that has thrown, state is removed only if its
+ * version is known to be older than the failure.
  *
  * <p>A slot stays marked until a repair has succeeded that began after the slot's last failure.
  */

@@ -19,8 +19,8 @@ public interface StaleEntries {
     default void putFailed(Bytes key, Bytes value) {}
 
     /**
-     * Reports that a removal has thrown an exception. Another instance may write new state before the removal is made
-     * up for. State is therefore removed only if the local replica has applied its write by now.
+     * Reports that a removal has thrown an exception. Another instance may write new state before the repair. State is
+     * therefore removed only if the local replica has applied its write by now.
      */
     default void evictionFailed(Bytes key) {}
 
