@@ -72,12 +72,5 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
-        <!-- DocumentedProgramsIT compiles the manual's rate limiter. -->
-        <dependency>
-            <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-bucket4j</artifactId>
-            <version>${project.version}</version>
-            <scope>test</scope>
-        </dependency>
     </dependencies>
 </project>
