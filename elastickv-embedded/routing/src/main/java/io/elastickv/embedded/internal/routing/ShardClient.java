@@ -38,6 +38,10 @@ public final class ShardClient implements EventLoop.Ticker {
 
     private static final byte[] NO_ENVELOPE = {};
     static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
+
+    /** A large write gets more time, because each repetition puts another copy into the log of every replica. */
+    private static final long NANOS_PER_MIB = 500_000_000L;
+
     /** How long the answer to an attempt is accepted, even if the request has been repeated meanwhile. */
     private static final long LATE_ANSWER_NANOS = 16_000_000_000L;
 
@@ -267,11 +271,12 @@ public final class ShardClient implements EventLoop.Ticker {
         operation.attemptPending = true;
         operation.target = null;
         operation.attemptStartNanos = now;
-        operation.attemptDeadlineNanos = now + ATTEMPT_TIMEOUT_NANOS;
+        long attemptNanos = ATTEMPT_TIMEOUT_NANOS + (envelope.length >> 20) * NANOS_PER_MIB;
+        operation.attemptDeadlineNanos = now + attemptNanos;
         // An open request keeps its command in memory, even after a repetition has ended the operation.
         boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;
         long timeoutNanos =
-                Math.max(1, Math.min(large ? ATTEMPT_TIMEOUT_NANOS : LATE_ANSWER_NANOS, operation.deadlineNanos - now));
+                Math.max(1, Math.min(large ? attemptNanos : LATE_ANSWER_NANOS, operation.deadlineNanos - now));
         if (operation instanceof ShardOperation.Write write) {
             attempts.write(write, envelope, timeoutNanos);
         } else {

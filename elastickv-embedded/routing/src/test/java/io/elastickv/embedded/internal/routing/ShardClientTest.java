@@ -10,6 +10,8 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.field.ExpiryChange;
+import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ClientFixture.Sent;
@@ -87,6 +89,22 @@ class ShardClientTest {
         again.result(ONE);
         assertThat(told.result()).isEqualTo(ONE);
         node.assertAllReleased();
+    }
+
+    @Test
+    void aLargeWriteIsRepeatedLaterThanASmallOne() {
+        leaderIs(1, "n2");
+        node.withSession(7);
+        node.write(
+                new Command.Put(new byte[1], new byte[8 << 20], Precondition.ALWAYS, ExpiryChange.NEVER, false),
+                Duration.ofMinutes(1));
+        node.take();
+
+        node.manual.advance(Duration.ofSeconds(5));
+        assertThat(node.sent).isEmpty();
+
+        node.manual.advance(Duration.ofSeconds(1));
+        assertThat(node.takeLater().envelope().sequence()).isEqualTo(2);
     }
 
     @Test
