@@ -16,12 +16,17 @@ public final class HeapAccount {
 
     private final HeapBudget budget;
     private final long maxBytes;
+
+    /** The limit never falls below this amount. */
+    private final long guaranteedBytes;
+
     private volatile @Nullable Runnable release;
 
     HeapAccount(HeapBudget budget, HeapUse use, long maxBytes) {
         this.budget = budget;
         this.use = use;
         this.maxBytes = maxBytes;
+        this.guaranteedBytes = Math.min(maxBytes, budget.leastShareBytes);
     }
 
     /** Opens an account in the JVM's budget. The limit is {@code maxBytes} for as long as the heap has room. */
@@ -51,7 +56,12 @@ public final class HeapAccount {
 
     /** Returns whether the account holds more than its limit. */
     public boolean isExceeded() {
-        return bytes() > limit();
+        return !allows(bytes());
+    }
+
+    /** Returns whether the account may hold the given total. Small totals are decided without asking the budget. */
+    public boolean allows(long totalBytes) {
+        return totalBytes <= guaranteedBytes || totalBytes <= limit();
     }
 
     /** Counts bytes whether or not they fit, and returns the new total. A negative number releases bytes. */
@@ -69,7 +79,7 @@ public final class HeapAccount {
     /** Counts bytes if they fit, and returns whether they did. Any amount fits into an empty account. */
     public boolean tryAdd(long bytes) {
         long total = add(bytes);
-        if (total > bytes && total > limit()) {
+        if (total > bytes && !allows(total)) {
             add(-bytes);
             return false;
         }
@@ -92,9 +102,8 @@ public final class HeapAccount {
     }
 
     private void report(long before, long after) {
-        long change = claim(use, after) - claim(use, before);
-        if (change != 0) {
-            budget.changeClaims(change);
+        if (((before ^ after) & STEP_MASK) != 0) {
+            budget.changeClaims(claim(use, after) - claim(use, before));
         }
     }
 

@@ -73,7 +73,7 @@ public final class HeapBudget {
     private final LongSupplier nanos;
 
     /** The limit of an account on an exhausted heap, which lets the node continue slowly. */
-    private final long leastShareBytes;
+    final long leastShareBytes;
 
     private final Set<Entry> accounts = ConcurrentHashMap.newKeySet();
     private final ReferenceQueue<HeapAccount> abandoned = new ReferenceQueue<>();

@@ -44,8 +44,12 @@ public final class Outbox {
     /** Counts the items that are too large for a frame. */
     private final HeapAccount large;
 
-    /** Counts the items in frames. */
+    /** Learns of {@link #framedBytes} only when a frame is full, so that a small message needs no atomic update. */
     private final HeapAccount framed;
+
+    /** The size of the items in frames. */
+    @GuardedBy("this")
+    private long framedBytes;
 
     @GuardedBy("this")
     private final ArrayDeque<OutFrame> sealed = new ArrayDeque<>();
@@ -140,7 +144,7 @@ public final class Outbox {
                 return false;
             }
             Frames.putGroup(frame.buffer, groupId, m, size);
-            framed.add(itemBytes);
+            framedBytes += itemBytes;
             return true;
         }
     }
@@ -158,7 +162,7 @@ public final class Outbox {
             }
             Frames.putRequest(frame.buffer, call.id, method, m, size);
             call.frame = frame.number;
-            framed.add(itemBytes);
+            framedBytes += itemBytes;
             return true;
         }
     }
@@ -175,7 +179,7 @@ public final class Outbox {
                 return false;
             }
             Frames.putResponse(frame.buffer, id, incarnation, status, m, size);
-            framed.add(itemBytes);
+            framedBytes += itemBytes;
             return true;
         }
     }
@@ -187,7 +191,7 @@ public final class Outbox {
             return false;
         }
         frame.buffer.put(type).putLong(stamp);
-        framed.add(Frames.PING_BYTES);
+        framedBytes += Frames.PING_BYTES;
         return true;
     }
 
@@ -195,7 +199,7 @@ public final class Outbox {
         OutFrame frame = roomFor(1);
         if (frame != null) {
             frame.buffer.put(Frames.GOODBYE);
-            framed.add(1);
+            framedBytes++;
         }
     }
 
@@ -238,12 +242,13 @@ public final class Outbox {
     /** Returns a frame with room for {@code itemBytes} more bytes, or null if the outbox is full. */
     @GuardedBy("this")
     private @Nullable OutFrame roomFor(int itemBytes) {
-        if (framed.bytes() + itemBytes > framed.limit()) {
+        if (!framed.allows(framedBytes + itemBytes)) {
             return null;
         }
         OutFrame frame = filling;
         if (frame != null && frame.buffer.position() + itemBytes > Frames.FRAME_TARGET_BYTES) {
             sealed.add(frame);
+            framed.set(framedBytes);
             frame = null;
         }
         if (frame == null) {
@@ -285,7 +290,10 @@ public final class Outbox {
         }
         if (frame != null) {
             frame.buffer.flip();
-            framed.add(headerBytes - (long) frame.buffer.limit());
+            framedBytes -= frame.buffer.limit() - headerBytes;
+            if (framed.bytes() > framedBytes) {
+                framed.set(framedBytes);
+            }
         }
         return frame;
     }
@@ -318,7 +326,7 @@ public final class Outbox {
     }
 
     public synchronized long waitingBytes() {
-        return framed.bytes() + large.bytes();
+        return framedBytes + large.bytes();
     }
 
     /**
@@ -330,11 +338,12 @@ public final class Outbox {
      */
     public synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);
-        long lostBytes = framed.bytes() + large.bytes();
+        long lostBytes = framedBytes + large.bytes();
         transfers.clear();
         sealed.clear();
         jgroups.clear();
         filling = null;
+        framedBytes = 0;
         framed.set(0);
         // An item that is being encoded keeps its space, and joins the queue afterwards.
         lost.forEach(transfer -> large.add(-transfer.size));

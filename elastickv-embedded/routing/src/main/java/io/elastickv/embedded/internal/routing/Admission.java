@@ -86,10 +86,9 @@ public final class Admission {
         }
         int count = operations.incrementAndGet();
         long total = bytes.add(operationBytes);
-        long maxBytes = bytes.limit();
-        // An operation of any size is admitted if the other operations use at most half of the byte
-        // limit.
-        if (count > 1 && (count > limitFor(operation) || total > Math.max(maxBytes, operationBytes + maxBytes / 2))) {
+        // An operation of any size is admitted if the other operations use at most half of the byte limit.
+        boolean fits = bytes.allows(Math.min(total, 2 * (total - operationBytes)));
+        if (count > 1 && (count > limitFor(operation) || !fits)) {
             operations.decrementAndGet();
             bytes.add(-operationBytes);
             if (operation.patient) {

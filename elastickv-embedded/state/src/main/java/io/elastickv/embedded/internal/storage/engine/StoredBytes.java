@@ -1,9 +1,13 @@
 package io.elastickv.embedded.internal.storage.engine;
 
-import java.util.Collections;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
 import java.util.Set;
-import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the bytes that are stored on the heap, off the heap or on disk. The count covers the whole JVM, because all
@@ -22,24 +26,43 @@ public final class StoredBytes {
     /** The additional heap that indexes will probably take when they have caught up with the writes. */
     public static final StoredBytes INDEX_BACKLOGS = new StoredBytes();
 
-    /**
-     * The accounts, each of which counts the bytes of one owner, such as a bucket. The references are weak. If a bucket
-     * is never closed, its bytes leave the total when its account is garbage collected.
-     */
-    private final Set<Account> accounts = Collections.newSetFromMap(new WeakHashMap<>());
+    /** A running total, because a node has an account for each slot and reads the total many times per second. */
+    private final LongAdder total = new LongAdder();
 
-    private StoredBytes() {}
+    private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
+    private final ReferenceQueue<Account> abandoned = new ReferenceQueue<>();
+
+    StoredBytes() {}
 
     /** Counts the bytes of one bucket or index. */
     public static final class Account {
         private final AtomicLong bytes = new AtomicLong();
+        private final @Nullable LongAdder total;
 
-        public void add(long change) {
-            bytes.addAndGet(change);
+        /** Creates an account that counts toward no total. */
+        public Account() {
+            this(null);
         }
 
-        public void set(long total) {
-            bytes.set(total);
+        private Account(@Nullable LongAdder total) {
+            this.total = total;
+        }
+
+        public void add(long change) {
+            if (change != 0) {
+                bytes.addAndGet(change);
+                report(change);
+            }
+        }
+
+        public void set(long count) {
+            report(count - bytes.getAndSet(count));
+        }
+
+        private void report(long change) {
+            if (total != null) {
+                total.add(change);
+            }
         }
 
         public long bytes() {
@@ -47,19 +70,38 @@ public final class StoredBytes {
         }
 
         void clear() {
-            bytes.set(0);
+            set(0);
+        }
+    }
+
+    /** Keeps an account's count, so that the bytes of a bucket that is never closed leave the total with the bucket. */
+    private static final class Entry extends WeakReference<Account> {
+        final AtomicLong bytes;
+
+        Entry(Account account, ReferenceQueue<Account> queue) {
+            super(account, queue);
+            this.bytes = account.bytes;
         }
     }
 
     /** Creates an empty account that counts toward {@link #total}. The caller must keep a reference to the account. */
-    public synchronized Account open() {
-        Account account = new Account();
-        accounts.add(account);
+    public Account open() {
+        forgetAbandoned();
+        Account account = new Account(total);
+        entries.add(new Entry(account, abandoned));
         return account;
     }
 
     /** Returns the sum of all accounts in bytes. */
-    public synchronized long total() {
-        return accounts.stream().mapToLong(account -> account.bytes.get()).sum();
+    public long total() {
+        forgetAbandoned();
+        return total.sum();
+    }
+
+    private void forgetAbandoned() {
+        for (Reference<?> next = abandoned.poll(); next instanceof Entry entry; next = abandoned.poll()) {
+            entries.remove(entry);
+            total.add(-entry.bytes.get());
+        }
     }
 }
