@@ -107,7 +107,8 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         this.peers = new Peers(config.name(), steady);
         this.groups = new LocalGroups(config.environment(), config.name(), shards, peers);
 
-        this.channel = config.environment().newChannel(ClusterEntry.channel(config, directory, version), this);
+        this.channel = config.environment()
+                .newChannel(ClusterEntry.channel(config, directory, version, threads.slowdown()), this);
         this.router = newRouter(channel.rpc());
         // When the router finds an outdated route, this node sends its status to its peers. The status contains the
         // revision of this node's copy of the catalog (the cluster's metadata). A peer with a newer revision responds,
@@ -119,7 +120,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
             }
         });
 
-        this.loops = new NodeLoops(config, log, clock, channel, callbacks.completing());
+        this.loops = new NodeLoops(config, log, clock, channel, callbacks.completing(), threads.slowdown());
         this.leaders = new LeaderTracker(
                 config.name(), router, peers, shards, events, this::membersCommitted, this::broadcastStatusSoon);
         NodeContext context =

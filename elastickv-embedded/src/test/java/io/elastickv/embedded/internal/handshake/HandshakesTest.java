@@ -51,7 +51,7 @@ final class HandshakesTest {
                         understood, active, Announcement.Encryption.of(tls), name, "localhost", SOMEWHERE),
                 tls,
                 PATIENCE_MILLIS,
-                PATIENCE_MILLIS);
+                () -> PATIENCE_MILLIS);
     }
 
     private static Handshakes node(String name, @Nullable TlsPolicy tls) {

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.handshake;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.tls.PeerCertificates;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.tls.TlsSession;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +60,7 @@ public final class Handshakes implements AutoCloseable {
     private final Supplier<Announcement> self;
     private final @Nullable TlsPolicy policy;
     private final int connectMillis;
-    private final int announcementMillis;
+    private final IntSupplier announcementMillis;
     private final Refusals refusals = new Refusals();
     private final Set<Socket> opening = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -70,11 +72,20 @@ public final class Handshakes implements AutoCloseable {
      * @param policy the TLS settings, or null for plain text
      */
     public Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis) {
-        this(self, policy, connectMillis, ANNOUNCEMENT_MILLIS);
+        this(self, policy, connectMillis, new Slowdown());
+    }
+
+    /** Creates the handshake logic of a node that waits longer for its peers while the node itself is slow. */
+    public Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis, Slowdown slowdown) {
+        this(self, policy, connectMillis, () -> (int) slowdown.stretch(ANNOUNCEMENT_MILLIS));
     }
 
     /** Lets a test choose how long each end waits for the other end's announcement. */
-    Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis, int announcementMillis) {
+    Handshakes(
+            Supplier<Announcement> self,
+            @Nullable TlsPolicy policy,
+            int connectMillis,
+            IntSupplier announcementMillis) {
         this.announcementMillis = announcementMillis;
         this.self = self;
         this.policy = policy;
@@ -139,7 +150,7 @@ public final class Handshakes implements AutoCloseable {
 
     private void prepare(Socket socket) throws SocketException {
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(announcementMillis);
+        socket.setSoTimeout(announcementMillis.getAsInt());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls the TLS settings, or null for unencrypted connections
  * @param version the active cluster version
  * @param linksMayRest returns whether all nodes take part in the {@link WatchRing}
+ * @param slowdown stretches the timeouts and the intervals of pings while this node is slow
  * @param storageless whether the node stores no data, as is the case for a client
  * @param incarnation a number that increases with every start of the node with this name
  * @param timeouts the intervals and timeouts of the network
@@ -40,6 +42,7 @@ public record ChannelConfig(
         @Nullable TlsPolicy tls,
         ClusterVersion version,
         BooleanSupplier linksMayRest,
+        Slowdown slowdown,
         boolean storageless,
         long incarnation,
         Timeouts timeouts,
@@ -135,6 +138,7 @@ public record ChannelConfig(
         private @Nullable TlsPolicy tls;
         private ClusterVersion version = new ClusterVersion();
         private BooleanSupplier linksMayRest = () -> false;
+        private Slowdown slowdown = new Slowdown();
         private boolean storageless;
         private Timeouts timeouts = Timeouts.DEFAULT;
         private int maxOutboxBytesPerPeer = DEFAULT_MAX_OUTBOX_BYTES_PER_PEER;
@@ -178,6 +182,11 @@ public record ChannelConfig(
             return this;
         }
 
+        public Builder slowdown(Slowdown value) {
+            slowdown = value;
+            return this;
+        }
+
         public Builder storageless(boolean value) {
             storageless = value;
             return this;
@@ -209,6 +218,7 @@ public record ChannelConfig(
                     tls,
                     version,
                     linksMayRest,
+                    slowdown,
                     storageless,
                     incarnation,
                     timeouts,

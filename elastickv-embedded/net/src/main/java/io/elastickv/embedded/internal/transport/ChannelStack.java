@@ -90,7 +90,7 @@ final class ChannelStack {
         tcp.setLogicalAddrCacheExpiration(10_000).setLogicalAddrCacheReaperInterval(10_000);
 
         Seeds discovery = new Seeds(seeds, refuses);
-        MERGE3 merge = new LazyMerge(viewIsComplete)
+        MERGE3 merge = new LazyMerge(viewIsComplete, config.slowdown())
                 .setMinInterval(timeouts.mergeMinMillis())
                 .setMaxInterval(timeouts.mergeMaxMillis())
                 .setCheckInterval(timeouts.mergeMaxMillis() + timeouts.mergeMaxMillis() / 2);

@@ -92,10 +92,11 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         ChannelConfig.Timeouts timeouts = config.timeouts();
         this.wires = new Wires(this, links);
         this.ring = new WatchRing(config);
-        this.monitor = new LinkMonitor(this, links, listener, wires, ring, timeouts);
+        this.monitor = new LinkMonitor(this, links, listener, wires, ring);
         this.views = new ViewTracker(this, links, listener);
         this.receiver = new FrameReceiver(config, listener, this, links, wires, monitor, rpc, sends);
-        this.handshakes = new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis());
+        this.handshakes =
+                new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis(), config.slowdown());
         this.tcp = new NodeTcp(receiver, handshakes);
         this.discovered = new DiscoveredLinks(this, links, seedLinks, resolver, config.discovery());
     }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,6 +35,8 @@ public final class FrameReceiver {
     private final SendScopes sends;
     private final ChannelListener listener;
     private final LinkFilter filter;
+    private final Slowdown slowdown;
+    private final WatchRing ring;
     private final long ownIncarnation;
     private final long ownToken;
     private final OncePerInterval foreignClusterWarnings = new OncePerInterval(Duration.ofSeconds(10));
@@ -73,6 +76,8 @@ public final class FrameReceiver {
         this.rpc = rpc;
         this.sends = sends;
         this.filter = config.linkFilter();
+        this.slowdown = config.slowdown();
+        this.ring = monitor.ring;
         this.ownIncarnation = config.incarnation();
         this.ownToken = Frames.token(Frames.nameBytes(config.nodeName()), config.incarnation());
     }
@@ -293,13 +298,13 @@ public final class FrameReceiver {
             if (stamp == Frames.ALARM_STAMP) {
                 monitor.onAlarm();
             }
-            link.outbox.addStamp(Frames.PONG, stamp);
+            link.outbox.addStamp(Frames.PONG, Frames.pongStamp(stamp, slowdown.factor()));
             sends.send(link);
         }
 
         @Override
         public void pong(long stamp) {
-            // A pong only shows that the peer is alive, which the arrival of its frame has already recorded.
+            ring.reportSlowdown(link.contact, Frames.slowdownIn(stamp), link.heardNanos);
         }
 
         @Override

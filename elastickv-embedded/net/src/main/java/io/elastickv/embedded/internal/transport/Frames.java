@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.common.Slowdown;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -51,6 +52,9 @@ final class Frames {
     /** The stamp of a PING that is an {@linkplain WatchRing alarm}. Older releases answer it like any PING. */
     static final long ALARM_STAMP = -2;
 
+    /** A slow node's PONG has this stamp, multiplied by the node's slowdown. Older releases ignore negative stamps. */
+    private static final double SLOWDOWN_STAMP = -100;
+
     static final int GROUP_HEADER_BYTES = 1 + 4 + 4;
     static final int REQUEST_HEADER_BYTES = 1 + 8 + 4 + 4;
     static final int RESPONSE_HEADER_BYTES = 1 + 8 + 8 + 1 + 4;
@@ -82,6 +86,16 @@ final class Frames {
     public static final int MAX_FRAME_BYTES = 512 << 10;
 
     private Frames() {}
+
+    /** Returns the stamp of the PONG with which a node answers a PING, given the node's {@link Slowdown#factor}. */
+    static long pongStamp(long pingStamp, double slowdown) {
+        return slowdown > 1 ? (long) (SLOWDOWN_STAMP * slowdown) : pingStamp;
+    }
+
+    /** Returns the {@link Slowdown#factor} of the node that has sent a PONG. */
+    static double slowdownIn(long pongStamp) {
+        return Math.max(1, Math.min(Slowdown.MAX_FACTOR, (double) pongStamp / SLOWDOWN_STAMP));
+    }
 
     public static byte[] nameBytes(String name) {
         return name.getBytes(StandardCharsets.UTF_8);

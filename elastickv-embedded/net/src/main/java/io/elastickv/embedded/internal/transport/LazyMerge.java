@@ -1,5 +1,8 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.common.Slowdown;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jgroups.Address;
@@ -8,6 +11,8 @@ import org.jgroups.View;
 import org.jgroups.ViewId;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.MERGE3;
+import org.jgroups.protocols.PingData;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A variant of JGroups' MERGE3 protocol that searches less often for other membership views. MERGE3 reunites the
@@ -36,10 +41,16 @@ final class LazyMerge extends MERGE3 {
     private static final int ONE_IN = 60;
 
     private final BooleanSupplier viewIsComplete;
+    private final Slowdown slowdown;
     private final AtomicInteger turnsSinceSign = new AtomicInteger();
+    private final AtomicInteger turns = new AtomicInteger();
+
+    /** The members that have received this node's view in the current turn. */
+    private final Set<Address> informed = ConcurrentHashMap.newKeySet();
 
     /** Creates the protocol. {@code viewIsComplete} returns whether every reachable node is in this node's view. */
-    LazyMerge(BooleanSupplier viewIsComplete) {
+    LazyMerge(BooleanSupplier viewIsComplete, Slowdown slowdown) {
+        this.slowdown = slowdown;
         this.viewIsComplete = viewIsComplete;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
     }
@@ -67,11 +78,26 @@ final class LazyMerge extends MERGE3 {
     }
 
     boolean takesTurn() {
+        informed.clear();
+        if (turns.incrementAndGet() % Math.round(slowdown.factor()) != 0) {
+            return false;
+        }
         if (!viewIsComplete.getAsBoolean()) {
             turnsSinceSign.set(0);
         }
         int turn = turnsSinceSign.incrementAndGet();
         return turn <= SEARCHES || turn % ONE_IN == 0;
+    }
+
+    /**
+     * Sends this node's view to a member that a search has found. Each answer to a search lists all members, so JGroups
+     * would send the view to each member as many times as there are members.
+     */
+    @Override
+    protected void sendInfoMessage(@Nullable PingData member) {
+        if (member != null && member.getPhysicalAddr() != null && informed.add(member.getAddress())) {
+            super.sendInfoMessage(member);
+        }
     }
 
     @Override

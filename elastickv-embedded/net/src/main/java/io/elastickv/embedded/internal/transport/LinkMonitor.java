@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.ChannelConfig.Timeouts;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
@@ -22,6 +21,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The peer's machine refuses connections.
  *   <li>The peer announces its shutdown with a GOODBYE message.
  * </ul>
+ *
+ * <p>The intervals and timeouts grow while this node or the peer is short of processor time (ADR 0110).
  *
  * <p>Reachability does not depend on JGroups' view (its member list). After a network partition heals, the two sides
  * can already communicate before JGroups has merged their views.
@@ -50,9 +51,7 @@ public final class LinkMonitor {
     private final LinkTable links;
     private final ChannelListener listener;
     private final Wires wires;
-    private final WatchRing ring;
-    private final long pingNanos;
-    private final long unreachableNanos;
+    final WatchRing ring;
     private final Thread thread;
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Map<String, Peer> peers = new HashMap<>();
@@ -76,26 +75,18 @@ public final class LinkMonitor {
         }
     }
 
-    LinkMonitor(
-            LinkContext context,
-            LinkTable links,
-            ChannelListener listener,
-            Wires wires,
-            WatchRing ring,
-            Timeouts timeouts) {
+    LinkMonitor(LinkContext context, LinkTable links, ChannelListener listener, Wires wires, WatchRing ring) {
         this.ring = ring;
         this.wires = wires;
         this.context = context;
         this.links = links;
         this.listener = listener;
-        this.pingNanos = timeouts.pingIntervalMillis() * 1_000_000L;
-        this.unreachableNanos = timeouts.unreachableAfterMillis() * 1_000_000L;
         this.thread = context.thread("monitor", this::run);
     }
 
     void start() {
         lastTickNanos = context.nanos();
-        lastPingNanos = lastTickNanos - pingNanos;
+        lastPingNanos = lastTickNanos - ring.pingNanos();
         thread.start();
     }
 
@@ -191,6 +182,7 @@ public final class LinkMonitor {
     }
 
     private void tick(long now) {
+        long pingNanos = ring.pingNanos();
         if (hasBacklog()) {
             saturatedNanos.addAndGet(Math.min(pingNanos, now - lastTickNanos));
         }
@@ -216,7 +208,7 @@ public final class LinkMonitor {
                 link.heardNanos = heard + late;
                 link.contact.skip(late);
             }
-            long deadline = link.contact.silentSince(link.heardNanos, now) + unreachableNanos;
+            long deadline = link.contact.silentSince(link.heardNanos, now) + ring.timeoutNanos(link.contact, heard);
             if (link.reachable && !link.self && heard >= 0 && deadline >= now) {
                 wake = Math.min(wake, deadline + 1);
             }
@@ -254,7 +246,7 @@ public final class LinkMonitor {
             context.tcp().forget(link.address);
             return;
         }
-        long reconnectAfterNanos = RECONNECT_AFTER_TIMEOUTS * unreachableNanos;
+        long reconnectAfterNanos = RECONNECT_AFTER_TIMEOUTS * ring.timeoutNanos(link.contact, heard);
         if (silence > reconnectAfterNanos && now - link.reconnectedNanos > reconnectAfterNanos) {
             link.reconnectedNanos = now;
             link.abandonPending();
@@ -271,7 +263,8 @@ public final class LinkMonitor {
             }
             long incarnation = link.incarnation;
             long heard = link.heardNanos;
-            boolean reachable = heard >= 0 && now - link.contact.silentSince(heard, now) <= unreachableNanos;
+            boolean reachable =
+                    heard >= 0 && now - link.contact.silentSince(heard, now) <= ring.timeoutNanos(link.contact, heard);
             link.reachable = reachable;
             Peer peer = peers.computeIfAbsent(name, n -> new Peer(link));
             if (peer.reachable && (!reachable || peer.link != link || peer.incarnation != incarnation)) {

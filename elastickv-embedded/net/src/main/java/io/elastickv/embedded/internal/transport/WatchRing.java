@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.common.Slowdown;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -31,10 +32,15 @@ public final class WatchRing {
     /** A resting link is tested after this many timeouts of silence, because a single link can break too. */
     private static final int LONGEST_REST_TIMEOUTS = 5;
 
+    /** A busy link needs no pings, so a peer that has recovered may never send its new slowdown. */
+    private static final long SLOWDOWN_LASTS_NANOS = 10_000_000_000L;
+
     /** The state of one link. */
     public static final class Contact {
         private volatile boolean asked;
         private volatile boolean pinged;
+        private volatile double slowdown = 1;
+        private volatile long slowdownNanos;
         private boolean rests;
         private long restedNanos = Long.MIN_VALUE;
 
@@ -65,8 +71,6 @@ public final class WatchRing {
     }
 
     private final ChannelConfig config;
-    private final long pingNanos;
-    private final long timeoutNanos;
     private final OncePerInterval alarms;
     /** The reachable peers, and whether each stores data. */
     private final NavigableMap<String, Boolean> peers = new TreeMap<>();
@@ -79,9 +83,33 @@ public final class WatchRing {
 
     public WatchRing(ChannelConfig config) {
         this.config = config;
-        this.pingNanos = config.timeouts().pingIntervalMillis() * 1_000_000L;
-        this.timeoutNanos = config.timeouts().unreachableAfterMillis() * 1_000_000L;
-        this.alarms = new OncePerInterval(Duration.ofNanos(timeoutNanos));
+        this.alarms = new OncePerInterval(Duration.ofMillis(config.timeouts().unreachableAfterMillis()));
+    }
+
+    /** Returns the current interval of pings. Thread-safe. */
+    public long pingNanos() {
+        return config.slowdown().stretch(config.timeouts().pingIntervalMillis() * 1_000_000L);
+    }
+
+    private long timeoutNanos() {
+        return config.slowdown().stretch(config.timeouts().unreachableAfterMillis() * 1_000_000L);
+    }
+
+    /** Records the {@link Slowdown#factor} in a peer's answer to a ping. May be called on any thread. */
+    public void reportSlowdown(Contact contact, double factor, long now) {
+        contact.slowdownNanos = now;
+        contact.slowdown = factor;
+        config.slowdown().recordPeer(factor);
+    }
+
+    /**
+     * Returns for how long a peer may be silent, which depends on the slower one of the two nodes (ADR 0110).
+     *
+     * @param heardNanos when the peer's last frame arrived
+     */
+    public long timeoutNanos(Contact contact, long heardNanos) {
+        double factor = heardNanos - contact.slowdownNanos < SLOWDOWN_LASTS_NANOS ? contact.slowdown : 1;
+        return Math.max(timeoutNanos(), (long) (factor * 1e6 * config.timeouts().unreachableAfterMillis()));
     }
 
     /** Returns whether other nodes may let their links rest. They may reach more nodes than this one. Thread-safe. */
@@ -132,7 +160,7 @@ public final class WatchRing {
     /** Ends the rest of all links, and returns whether they must be checked at once. May be called on any thread. */
     public boolean onAlarm(long now) {
         boolean wasCalm = now >= watchesAllUntilNanos;
-        watchesAllUntilNanos = now + 2 * timeoutNanos;
+        watchesAllUntilNanos = now + 2 * timeoutNanos();
         return wasCalm && isActive();
     }
 
@@ -167,7 +195,7 @@ public final class WatchRing {
         contact.rests = peer != null
                 && isActive()
                 && !(watchesAll || isNeighbor || contact.asked || contact.pinged)
-                && now - heardNanos < LONGEST_REST_TIMEOUTS * timeoutNanos;
+                && now - heardNanos < LONGEST_REST_TIMEOUTS * timeoutNanos();
         if (contact.rests) {
             return false;
         }
@@ -179,10 +207,10 @@ public final class WatchRing {
         }
         if (watchesAll) {
             // An alarm comes about two intervals after the failed node's last frame.
-            contact.restedNanos = Math.min(contact.restedNanos, now - 2 * pingNanos);
+            contact.restedNanos = Math.min(contact.restedNanos, now - 2 * pingNanos());
         }
         // A ping that is only just not due would delay the alarm by a whole interval.
-        boolean due = now - Math.min(heardNanos, sentNanos) >= (isNeighbor ? pingNanos * 3 / 4 : pingNanos);
+        boolean due = now - Math.min(heardNanos, sentNanos) >= (isNeighbor ? pingNanos() * 3 / 4 : pingNanos());
         if (due) {
             contact.pinged = true;
         }

@@ -30,7 +30,7 @@ class UnknownPeersTest {
                 "a",
                 "localhost",
                 new InetSocketAddress(LOOPBACK, 1));
-        return new Handshakes(() -> own, null, 30_000, 30_000);
+        return new Handshakes(() -> own, null, 30_000, () -> 30_000);
     }
 
     @ParameterizedTest

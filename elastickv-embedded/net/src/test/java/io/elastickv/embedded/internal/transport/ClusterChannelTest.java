@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.elastickv.embedded.internal.common.Slowdown;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -160,6 +161,30 @@ class ClusterChannelTest {
             assertThat(first.reachability).contains("-n4");
             assertThat(first.view()).containsExactlyInAnyOrder("n1", "n2", "n3", "n5", "n6");
         });
+    }
+
+    @Test
+    void aPeerThatReportsItsSlowdownMayBeSilentForLonger() throws Exception {
+        Slowdown slowdown = new Slowdown();
+        for (int i = 0; i < 100; i++) {
+            slowdown.record(seconds(1), seconds(i));
+        }
+        List<PeerAddress> addresses = TestNode.addresses(2);
+        ChannelConfig.Timeouts timeouts = TestNode.unreachableAfter(Duration.ofMillis(600));
+        TestNode healthy =
+                start(TestNode.config("n1", addresses.get(0), addresses).timeouts(timeouts));
+        start(TestNode.config("n2", addresses.get(1), addresses)
+                .timeouts(timeouts)
+                .slowdown(slowdown));
+        awaitConnected(nodes);
+        Link link = healthy.channel.links().named("n2");
+        long connected = link.heardNanos;
+        await("a further ping").until(() -> link.heardNanos > connected + seconds(1));
+
+        network.partition("n2");
+        await().atMost(Duration.ofSeconds(30)).until(() -> !link.reachable);
+
+        assertThat(healthy.channel.nanos() - link.heardNanos).isGreaterThan(seconds(5));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.common.Slowdown;
 import java.util.stream.IntStream;
 import org.jgroups.ViewId;
 import org.jgroups.util.UUID;
@@ -10,7 +11,8 @@ import org.junit.jupiter.api.Test;
 class LazyMergeTest {
 
     private boolean complete = true;
-    private final LazyMerge merge = new LazyMerge(() -> complete);
+    private final Slowdown slowdown = new Slowdown();
+    private final LazyMerge merge = new LazyMerge(() -> complete, slowdown);
 
     private long searchesIn(int turns) {
         return IntStream.range(0, turns).filter(turn -> merge.takesTurn()).count();
@@ -21,6 +23,16 @@ class LazyMergeTest {
         assertThat(searchesIn(600)).isEqualTo(3 + 10);
         complete = false;
         assertThat(searchesIn(20)).isEqualTo(20);
+    }
+
+    @Test
+    void aSlowNodeSearchesLessOften() {
+        complete = false;
+        for (long second = 0; second < 100; second++) {
+            slowdown.record(1_000_000_000, second * 1_000_000_000);
+        }
+
+        assertThat(searchesIn(100)).isEqualTo(100 / Slowdown.MAX_FACTOR);
     }
 
     @Test

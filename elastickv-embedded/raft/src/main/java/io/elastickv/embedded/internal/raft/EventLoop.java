@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.raft;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import java.lang.management.ManagementFactory;
@@ -76,6 +77,11 @@ public final class EventLoop implements Executor, AutoCloseable {
 
         /** Called when the event loop stops. */
         void close();
+
+        /** Returns the object to which the event loop reports its delays. Called once, on any thread. */
+        default Slowdown slowdown() {
+            return new Slowdown();
+        }
     }
 
     private final MpscUnboundedAtomicArrayQueue<Runnable> mailbox = new MpscUnboundedAtomicArrayQueue<>(1024);
@@ -122,6 +128,7 @@ public final class EventLoop implements Executor, AutoCloseable {
     private final WaitClock waits;
 
     private final LoopDelays delays = new LoopDelays();
+    final Slowdown slowdown;
 
     /**
      * Creates an event loop, which runs once {@link #start()} is called.
@@ -142,6 +149,7 @@ public final class EventLoop implements Executor, AutoCloseable {
             LongSupplier wallMillis,
             Surroundings surroundings) {
         this.surroundings = surroundings;
+        this.slowdown = surroundings.slowdown();
         this.nanos = nanos;
         this.nowNanos = nanos.getAsLong();
         this.nextTickNanos = nowNanos;
@@ -422,9 +430,9 @@ public final class EventLoop implements Executor, AutoCloseable {
         nowNanos = nanos.getAsLong();
         nowMillis = wallMillis();
         if (nowNanos - nextTickNanos >= 0) {
-            if (wasTicking) {
-                delays.tickWasLate(nowNanos - nextTickNanos);
-            }
+            long lateNanos = wasTicking ? nowNanos - nextTickNanos : 0;
+            delays.tickWasLate(lateNanos);
+            slowdown.record(lateNanos, nowNanos);
             nextTickNanos = nowNanos + TICK_NANOS;
             nextTicker = 0;
             while (nextTicker < tickers.size()) {

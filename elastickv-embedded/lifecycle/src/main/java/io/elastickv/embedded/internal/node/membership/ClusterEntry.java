@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.membership;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -339,7 +340,8 @@ public final class ClusterEntry {
      *
      * @param directory the data directory, or null if the node is storage-less
      */
-    public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory, ClusterVersion version) {
+    public static ChannelConfig channel(
+            NodeConfig config, @Nullable NodeDirectory directory, ClusterVersion version, Slowdown slowdown) {
         long incarnation = directory == null ? config.environment().wallMillis() : directory.incarnation();
         NodeConfig.Contacts contacts = config.network().contacts();
         ClusterLayout known = directory == null ? null : directory.layout();
@@ -351,6 +353,7 @@ public final class ClusterEntry {
                 .tls(config.network().tls())
                 .version(version)
                 .linksMayRest(() -> version.isActive(ClusterFeature.RESTING_LINKS))
+                .slowdown(slowdown)
                 .storageless(config.storageless())
                 .linkFilter(config.network().linkFilter())
                 .maxOutboxBytesPerPeer(MemoryLimits.HERE.outboxBytes())

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.membership;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -65,6 +66,7 @@ public final class Gossip {
     private final LeaderListener listener;
     private final Membership membership;
     private final ClusterVersion version;
+    private final Slowdown slowdown;
     private final StatusTurns turns = new StatusTurns();
     private volatile @Nullable NodeStatus lastSent;
     private final Map<String, String> attributes = new ConcurrentHashMap<>();
@@ -95,6 +97,7 @@ public final class Gossip {
         this.catalog = catalog;
         this.listener = listener;
         this.version = context.version();
+        this.slowdown = context.threads().slowdown();
         channel.rpc().register(RpcMethods.ROUTINE_STATUS, this::receive);
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             turns.owe(from);
@@ -214,7 +217,7 @@ public final class Gossip {
                 }
                 turns.owe(peer);
             });
-            channel.rpc().call(peer, method, bytes, TIMEOUT_NANOS, callback);
+            channel.rpc().call(peer, method, bytes, slowdown.stretch(TIMEOUT_NANOS), callback);
         }
     }
 

@@ -24,6 +24,7 @@ final class ElectionState {
     private long timerStartNanos;
     private long timeoutNanos;
     private long leaderContactNanos;
+    private double stretch = 1;
 
     ElectionState(RaftConfig config, Members members, RandomGenerator random, HardState restored, long nowNanos) {
         this.config = config;
@@ -111,7 +112,7 @@ final class ElectionState {
 
     /** Shortens the election timer so that it expires at a random time within the next {@code nanos}. */
     void shortenTimer(long nowNanos, long nanos) {
-        long remaining = random.nextLong(Math.max(1, nanos));
+        long remaining = random.nextLong(Math.max(1, (long) (stretch * (double) nanos)));
         if (remaining < timerEndNanos() - nowNanos) {
             timerStartNanos = nowNanos;
             timeoutNanos = remaining;
@@ -129,7 +130,13 @@ final class ElectionState {
     }
 
     long timerEndNanos() {
-        return timerStartNanos + timeoutNanos;
+        boolean shortened = timeoutNanos < config.electionTimeoutNanos();
+        return timerStartNanos + (shortened ? timeoutNanos : (long) (stretch * (double) timeoutNanos));
+    }
+
+    /** See {@link RaftCore#stretchTimeouts}. */
+    void stretchTimer(double factor) {
+        stretch = factor;
     }
 
     void heardFromLeader(long nowNanos) {

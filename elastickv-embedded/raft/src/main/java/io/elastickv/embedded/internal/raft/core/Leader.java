@@ -63,6 +63,7 @@ final class Leader {
     private long transferBeganNanos;
     private long transferTerm = -1;
     private long transferIndex;
+    private double transferStretch = 1;
 
     /** The voter whose next response starts a transfer, unless {@link #offerDeadlineNanos} has passed. */
     private @Nullable String offerTarget;
@@ -436,10 +437,19 @@ final class Leader {
 
     // ------------------------------------------------------------------------------------------------ transfer
 
+    /** See {@link RaftCore#stretchTimeouts}. */
+    void stretchTransfers(double factor) {
+        transferStretch = factor;
+    }
+
+    private long stretched(long nanos) {
+        return (long) (transferStretch * (double) nanos);
+    }
+
     /** See {@link RaftCore#offerLeadership}. */
     void offer(String target) {
         offerTarget = target;
-        offerDeadlineNanos = s.nowNanos + s.config.electionTimeoutNanos();
+        offerDeadlineNanos = s.nowNanos + stretched(s.config.electionTimeoutNanos());
         s.replication.peer(s.members.ordinal(target)).requestResponse();
         s.workPending = true;
     }
@@ -473,13 +483,14 @@ final class Leader {
             return Long.MAX_VALUE;
         }
         long elapsedNanos = s.nowNanos - transferBeganNanos;
-        long leftNanos = s.config.electionTimeoutNanos() - elapsedNanos;
+        long leftNanos = stretched(s.config.electionTimeoutNanos()) - elapsedNanos;
         int target = s.members.ordinal(transferTarget);
         if (target < 0 || isNoVoter()) {
             return leftNanos;
         }
         long silentNanos = Math.min(elapsedNanos, s.nowNanos - s.replication.peer(target).lastContactNanos);
-        return Math.min(leftNanos, SILENT_HEARTBEATS * s.config.heartbeatIntervalNanos() - silentNanos);
+        long silenceLimitNanos = stretched(SILENT_HEARTBEATS * s.config.heartbeatIntervalNanos());
+        return Math.min(leftNanos, silenceLimitNanos - silentNanos);
     }
 
     void buildMessages() {

@@ -210,6 +210,20 @@ public final class RaftCore {
         }
     }
 
+    /**
+     * Lengthens the timeouts while nodes are short of processor time (ADR 0110). Votes and leases keep their times, so
+     * this member never delays another member's election.
+     *
+     * @param own multiplies the wait for a leader, for a successor and for the confirmation of a read
+     * @param highest multiplies the time for which a leader stays in office without answers from a majority
+     */
+    public void stretchTimeouts(double own, double highest) {
+        s.election.stretchTimer(own);
+        s.reads.stretchTimeouts(own);
+        leader.stretchTransfers(own);
+        s.replication.stretchTimeout(highest);
+    }
+
     private void tickQuiescent() {
         if (s.nowNanos - quiescence.untilNanos() < 0) {
             return;

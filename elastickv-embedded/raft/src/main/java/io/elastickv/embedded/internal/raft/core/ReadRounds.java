@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadRounds {
 
-    private final long timeoutNanos;
-    private final long resendNanos;
+    private final RaftConfig config;
     private final LongSupplier committed;
+    private long timeoutNanos;
+    private long resendNanos;
 
     // State that is used on the leader.
     private long round;
@@ -53,9 +54,15 @@ final class ReadRounds {
      */
     ReadRounds(RaftConfig config, long firstContext, LongSupplier committed) {
         this.committed = committed;
-        timeoutNanos = config.electionTimeoutNanos();
-        resendNanos = config.heartbeatIntervalNanos();
+        this.config = config;
         forwardContext = firstContext;
+        stretchTimeouts(1);
+    }
+
+    /** See {@link RaftCore#stretchTimeouts}. */
+    void stretchTimeouts(double factor) {
+        timeoutNanos = (long) (factor * (double) config.electionTimeoutNanos());
+        resendNanos = (long) (factor * (double) config.heartbeatIntervalNanos());
     }
 
     long round() {

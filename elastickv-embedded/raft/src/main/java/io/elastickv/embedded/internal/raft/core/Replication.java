@@ -28,6 +28,8 @@ final class Replication {
      */
     private long awaitedNanos;
 
+    private double stretch = 1;
+
     Replication(RaftConfig config, Members members, RaftLog log, long nowNanos) {
         this.config = config;
         this.members = members;
@@ -117,16 +119,21 @@ final class Replication {
     /** Returns whether a majority of the voters has responded within the last election timeout (Ongaro, 6.2). */
     boolean quorumActive(long nowNanos) {
         int active = 0;
-        boolean justAsked = nowNanos - awaitedNanos < config.electionTimeoutNanos();
+        long timeoutNanos = (long) (stretch * (double) config.electionTimeoutNanos());
+        boolean justAsked = nowNanos - awaitedNanos < timeoutNanos;
         for (int i = 0; i < members.voters(); i++) {
             Progress peer = peers[i];
             if (i == members.self()
-                    || (peer.reachable
-                            && (justAsked || nowNanos - peer.lastContactNanos < config.electionTimeoutNanos()))) {
+                    || (peer.reachable && (justAsked || nowNanos - peer.lastContactNanos < timeoutNanos))) {
                 active++;
             }
         }
         return active >= members.quorum();
+    }
+
+    /** See {@link RaftCore#stretchTimeouts}. */
+    void stretchTimeout(double factor) {
+        stretch = factor;
     }
 
     /** Returns the index up to which every reachable follower has acknowledged the log. */

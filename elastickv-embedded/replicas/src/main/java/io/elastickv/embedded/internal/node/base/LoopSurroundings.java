@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.client.CallbackBatcher;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 
@@ -9,7 +10,7 @@ import io.elastickv.embedded.internal.transport.NodeChannel;
  * loop flushes outgoing messages and callbacks in batches. Messages to peers are flushed first, so that the peers can
  * start their work while the callbacks run.
  */
-record LoopSurroundings(NodeChannel channel, NodeChannel.Poller wires, CallbackBatcher callbacks)
+record LoopSurroundings(NodeChannel channel, NodeChannel.Poller wires, CallbackBatcher callbacks, Slowdown slowdown)
         implements EventLoop.Surroundings {
 
     @Override

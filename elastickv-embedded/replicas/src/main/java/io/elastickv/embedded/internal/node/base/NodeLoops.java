@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.client.CallbackBatcher;
+import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.LoopDelays;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -23,13 +24,15 @@ public final class NodeLoops implements AutoCloseable {
      * @param wallMillis the wall clock
      * @param channel sends the groups' messages
      * @param callbacks completes the callers' futures
+     * @param slowdown receives the loops' delays
      */
     public NodeLoops(
             NodeConfig config,
             @Nullable NodeLog log,
             LongSupplier wallMillis,
             NodeChannel channel,
-            CallbackBatcher callbacks) {
+            CallbackBatcher callbacks,
+            Slowdown slowdown) {
         this.environment = config.environment();
         for (int i = 0; i < config.consensus().eventLoops(); i++) {
             NodeChannel.Poller wires = channel.addLoop();
@@ -38,7 +41,7 @@ public final class NodeLoops implements AutoCloseable {
                     log,
                     environment::nanoTime,
                     wallMillis,
-                    new LoopSurroundings(channel, wires, callbacks));
+                    new LoopSurroundings(channel, wires, callbacks, slowdown));
             wires.runBy(loop);
             loops.add(loop);
         }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.common.Slowdown;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.concurrent.Executor;
@@ -34,6 +35,7 @@ public final class NodeThreads implements AutoCloseable {
     private final ScheduledExecutorService diskWatch;
     private final PeriodicTasks periodic;
     private final EssentialTasks essential = new EssentialTasks();
+    private final Slowdown slowdown = new Slowdown();
 
     /** The thread that is running a control task, or null between tasks. The executor may replace its thread. */
     private volatile @Nullable Thread controlThread;
@@ -43,7 +45,7 @@ public final class NodeThreads implements AutoCloseable {
     /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
     public NodeThreads(Environment environment, String node, BooleanSupplier idle) {
         this.environment = environment;
-        this.periodic = new PeriodicTasks(idle);
+        this.periodic = new PeriodicTasks(idle, slowdown::factor);
         this.control = environment.newTimer(name(node, "control"));
         this.readers = pool(node, "reader", 2);
         // One thread for checkpoints, which are written one at a time, and one for snapshots from other nodes.
@@ -78,6 +80,11 @@ public final class NodeThreads implements AutoCloseable {
     /** Returns a factory of daemon threads that are named after a node and a role. */
     public static ThreadFactory named(String node, String role) {
         return Environment.daemons(name(node, role));
+    }
+
+    /** Returns how slowly the node's threads react. */
+    public Slowdown slowdown() {
+        return slowdown;
     }
 
     /** Returns the executor for queries that may take a long time. */
@@ -162,7 +169,8 @@ public final class NodeThreads implements AutoCloseable {
 
     /**
      * Like {@link #every}, but runs the task at most once a second while the node is idle, and every two seconds after
-     * ten idle seconds. Intended for tasks that iterate over all replicas.
+     * ten idle seconds. The task also runs less often while the node has a {@link #slowdown}. Intended for tasks that
+     * iterate over all replicas.
      */
     public void everyUnlessIdle(long millis, Runnable task) {
         periodic.add(millis, true, guarded(task));
@@ -182,7 +190,7 @@ public final class NodeThreads implements AutoCloseable {
      * @param slowerWhenIdle whether the task slows down as with {@link #everyUnlessIdle(long, Runnable)}
      */
     public void everyEvenIfBlocked(long millis, boolean slowerWhenIdle, Runnable task) {
-        periodic.add(millis, slowerWhenIdle, essential.add(millis, guarded(task)));
+        periodic.addEssential(millis, slowerWhenIdle, essential.add(millis, guarded(task)));
     }
 
     /**

@@ -5,8 +5,11 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +124,49 @@ interface SlowInstanceScripts {
             life.pass(10 * SECOND);
             assertThat(TimedFleet.groupsLedBy(slow)).isEmpty();
         });
+    }
+
+    @Test
+    default void aClusterThatIsShortOfProcessorTimeKeepsItsLeadersAndSendsLess() {
+        largerClustersThatAreShortOfProcessorTimeKeepTheirLeaders(3, 3);
+    }
+
+    @Tag("extended")
+    @ParameterizedTest
+    @CsvSource({"12, 12", "12, 6"})
+    default void largerClustersThatAreShortOfProcessorTimeKeepTheirLeaders(int instances, int starved) {
+        script(life -> {
+            TimedFleet fleet = new TimedFleet(life, instances, instances, false, MeetingPlaceWait.WHEN_ALONE);
+            fleet.timeout = Duration.ofMinutes(1);
+            long usualFrames = framesIn(life, 10 * SECOND);
+            life.instances.subList(0, starved).forEach(one -> one.starve(life.between(1_100 * MILLI, 1_600 * MILLI)));
+            life.pass(30 * SECOND);
+
+            Map<Integer, Long> terms = fleet.terms();
+            List<ClusterEvent> events = new ArrayList<>();
+            life.instances.forEach(one -> one.node.cluster().subscribe(events::add));
+            assertThat(framesIn(life, 30 * SECOND)).isLessThan(3 * usualFrames);
+            assertThat(events).noneMatch(ClusterEvent.NodeUnreachable.class::isInstance);
+            // The planner may return a leadership to a slow instance, and a healthy instance then takes it back.
+            long elections = starved == instances ? 0 : 2;
+            fleet.terms().forEach((group, term) -> assertThat(term).isLessThanOrEqualTo(terms.get(group) + elections));
+
+            // The usual timeouts return with the processor time.
+            life.instances.forEach(one -> one.throttle(0));
+            life.pass(20 * SECOND);
+            Instance leader = fleet.leaderOf(0);
+            long term = fleet.terms().get(0);
+            leader.setPaused(true);
+            life.pass(3 * SECOND);
+            assertThat(fleet.terms().get(0)).isGreaterThan(term);
+            leader.setPaused(false);
+        });
+    }
+
+    private static long framesIn(Life life, long nanos) {
+        long before = life.network.frames();
+        life.pass(nanos);
+        return life.network.frames() - before;
     }
 
     @Test

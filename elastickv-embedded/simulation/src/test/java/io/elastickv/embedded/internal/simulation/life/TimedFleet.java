@@ -3,12 +3,14 @@ package io.elastickv.embedded.internal.simulation.life;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.placement.plan.HandOverRule;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -21,6 +23,8 @@ import java.util.stream.Collectors;
 final class TimedFleet {
     private final Life life;
     private final Map<Instance, List<Long>> putNanos = new HashMap<>();
+
+    Duration timeout = Duration.ofSeconds(5);
 
     TimedFleet(Life life, int instances, int shards, boolean leaseReads, MeetingPlaceWait wait) {
         this.life = life;
@@ -43,9 +47,10 @@ final class TimedFleet {
         caller.after(0, () -> {
             Bytes key = Bytes.utf8("k" + life.random.nextInt(1_000));
             long began = life.now();
+            AsyncKeyValueStore store = caller.node.asyncStore().withTimeout(timeout);
             CompletableFuture<?> call = life.chance(4)
-                    ? caller.node.asyncStore().put(key, key).thenRun(() -> record(caller, life.now() - began))
-                    : caller.node.asyncStore().get(key);
+                    ? store.put(key, key).thenRun(() -> record(caller, life.now() - began))
+                    : store.get(key);
             var unused = call.whenComplete(
                     (result, failure) -> life.check(failure == null, () -> "a call fails: " + failure));
         });

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.simulation.process;
 
-import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.internal.common.OncePerInterval;
@@ -65,7 +64,6 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     private final VirtualTime time;
     private final ChannelConfig config;
     private final ChannelListener listener;
-    private final long pingNanos;
     private final WatchRing ring;
     private final OncePerInterval foreignReports = new OncePerInterval(Duration.ofSeconds(10));
     private final Map<Integer, RpcHandler> handlers = new HashMap<>();
@@ -86,7 +84,6 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         this.config = config;
         this.listener = listener;
         this.ring = new WatchRing(config);
-        this.pingNanos = config.timeouts().pingIntervalMillis() * MILLI;
         byName.put(config.nodeName(), linkTo(localAddress()));
     }
 
@@ -129,6 +126,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
             return;
         }
         long now = time.now();
+        long pingNanos = ring.pingNanos();
         long pausedNanos = Math.max(0, now - checkedNanos - 2 * pingNanos);
         checkedNanos = now;
         boolean raisesAlarm = periodic && ring.raisesAlarm(name -> byName.get(name).contact, now);
@@ -137,7 +135,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
             link.contact.skip(pausedNanos);
             if (link.reachable
                     && now - link.contact.silentSince(link.heardNanos, now)
-                            >= config.timeouts().unreachableAfterMillis() * MILLI) {
+                            >= ring.timeoutNanos(link.contact, link.heardNanos)) {
                 lose(link);
             }
             String name = link.reachable ? link.peer.config.nodeName() : null;
@@ -164,7 +162,8 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     }
 
     private void pong(Link link) {
-        send(link, (peer, back) -> {});
+        double slowdown = config.slowdown().factor();
+        send(link, (peer, back) -> peer.ring.reportSlowdown(back.contact, slowdown, time.now()));
     }
 
     private void lose(Link link) {

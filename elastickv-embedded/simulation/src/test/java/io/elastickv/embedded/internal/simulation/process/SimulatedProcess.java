@@ -68,6 +68,8 @@ public class SimulatedProcess extends NodeEnvironment {
     private long distanceNanos;
     private long diskNanos;
     private long throttledNanos;
+    private long throttlePeriodNanos = 100 * MILLI;
+    private long throttlePhaseNanos;
     private long workNanos;
 
     /** Creates a process whose files are below {@code temporary}, and whose wall clock has the given error. */
@@ -122,7 +124,7 @@ public class SimulatedProcess extends NodeEnvironment {
             held.add(task);
             return;
         }
-        long stalledNanos = throttledNanos - threads.time.now() % (100 * MILLI);
+        long stalledNanos = throttledNanos - (threads.time.now() + throttlePhaseNanos) % throttlePeriodNanos;
         if (stalledNanos > 0) {
             threads.time.after(stalledNanos, () -> run(task));
             return;
@@ -176,6 +178,16 @@ public class SimulatedProcess extends NodeEnvironment {
     /** Stops all threads for a part of every 100 ms, like a container that exhausts its quota. */
     public final void throttle(long nanos) {
         throttledNanos = nanos;
+    }
+
+    /**
+     * Lets the threads run for only 20 ms of each period, like a container in which many threads share a tiny quota.
+     * The processes get their turns at different times. {@code throttle(0)} ends the shortage.
+     */
+    public final void starve(long periodNanos) {
+        throttledNanos = periodNanos - 20 * MILLI;
+        throttlePeriodNanos = periodNanos;
+        throttlePhaseNanos = random.nextLong(periodNanos);
     }
 
     public final boolean isDead() {

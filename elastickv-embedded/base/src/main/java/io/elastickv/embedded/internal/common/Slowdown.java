@@ -1,0 +1,62 @@
+package io.elastickv.embedded.internal.common;
+
+/**
+ * Measures how much more slowly than normal a node reacts, for example because the node has exhausted its processor
+ * quota (ADR 0110). The failure detectors multiply their timeouts and intervals by the {@link #factor}. Thread-safe.
+ *
+ * <p>A single pause, such as a garbage collection, leaves the factor at 1. Only repeated delays raise the factor.
+ */
+public final class Slowdown {
+    public static final int MAX_FACTOR = 10;
+
+    /** A reply needs several iterations of two event loops. The usual timeouts allow for this delay per iteration. */
+    private static final double TOLERATED_NANOS = 60e6;
+
+    /** A delay counts as at most this long, or as {@link #MAX_RISE} times the mean. */
+    private static final double FIRST_DELAY_NANOS = 400e6;
+
+    private static final double MAX_RISE = 3;
+    private static final double MAX_WEIGHT = 0.15;
+    private static final double RISING_NANOS = 2e9;
+    private static final double FALLING_NANOS = 5e9;
+
+    private double meanDelayNanos;
+    private long measuredNanos;
+    private boolean measured;
+    private volatile double factor = 1;
+    private volatile double peerFactor = 1;
+
+    /** Records that a timer has run at {@code nowNanos}, which is {@code delayNanos} later than planned. */
+    public synchronized void record(long delayNanos, long nowNanos) {
+        double elapsedNanos = measured ? Math.max(0, nowNanos - measuredNanos) : 0;
+        measured = true;
+        measuredNanos = nowNanos;
+        double counted = Math.min((double) delayNanos, Math.max(FIRST_DELAY_NANOS, MAX_RISE * meanDelayNanos));
+        double weight = counted > meanDelayNanos
+                ? Math.min(MAX_WEIGHT, Math.max(elapsedNanos, counted) / RISING_NANOS)
+                : Math.min(1, elapsedNanos / FALLING_NANOS);
+        meanDelayNanos = Math.min(MAX_FACTOR * TOLERATED_NANOS, meanDelayNanos + weight * (counted - meanDelayNanos));
+        factor = Math.max(1, meanDelayNanos / TOLERATED_NANOS);
+        peerFactor = Math.max(1, peerFactor * (1 - elapsedNanos / FALLING_NANOS));
+    }
+
+    /** Records the factor that another node has reported. */
+    public synchronized void recordPeer(double reported) {
+        peerFactor = Math.max(peerFactor, reported);
+    }
+
+    /** Returns about the highest factor that this node or another node has had in the last seconds. */
+    public double highestFactor() {
+        return Math.max(factor, peerFactor);
+    }
+
+    /** Returns a number from 1, for a healthy node, to {@link #MAX_FACTOR}. */
+    public double factor() {
+        return factor;
+    }
+
+    /** Multiplies a duration by the factor. */
+    public long stretch(long duration) {
+        return (long) (factor * (double) duration);
+    }
+}
