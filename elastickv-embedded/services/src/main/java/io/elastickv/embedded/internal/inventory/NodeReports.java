@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeReports {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReports.class);
+    private static final long REPEAT_NANOS = 2_000_000_000L;
 
     private final Store store;
     private final Rpc rpc;
@@ -97,8 +99,22 @@ final class NodeReports {
         byte[] request = target.equals(via) ? new byte[0] : target.getBytes(UTF_8);
         RpcCallback callback = RpcCallback.of(
                 answer -> report.complete(decode(target, answer)), failure -> report.complete(Optional.empty()));
-        rpc.call(via, RpcMethods.NODE_REPORT, request, Math.max(1, deadlineNanos - store.nanoTime()), callback);
+        repeat(
+                report,
+                deadlineNanos,
+                REPEAT_NANOS,
+                nanos -> rpc.call(via, RpcMethods.NODE_REPORT, request, nanos, callback));
         return report;
+    }
+
+    /** Sends a request, and sends it again at growing intervals, because the request or its answer may get lost. */
+    private void repeat(CompletableFuture<?> report, long deadlineNanos, long pauseNanos, LongConsumer send) {
+        long leftNanos = deadlineNanos - store.nanoTime();
+        send.accept(Math.max(1, leftNanos));
+        if (leftNanos > pauseNanos) {
+            Runnable cancel = store.after(pauseNanos, () -> repeat(report, deadlineNanos, 2 * pauseNanos, send));
+            Futures.ignore(report.thenRun(cancel), "cancelling the repetition of a request for a report");
+        }
     }
 
     private static Optional<NodeReport> decode(String node, ByteBuffer answer) {
