@@ -11,7 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
@@ -48,6 +50,7 @@ public final class FaultyFiles implements NodeFiles {
     }
 
     private Map<Path, Inode> names = new LinkedHashMap<>();
+    private final Set<NodeFile> open = ConcurrentHashMap.newKeySet();
     private Map<Path, Inode> durableNames = new LinkedHashMap<>();
 
     /** The number of modifying operations so far: create, write, force and delete. */
@@ -107,6 +110,10 @@ public final class FaultyFiles implements NodeFiles {
 
     public synchronized int operations() {
         return operations;
+    }
+
+    public int openFiles() {
+        return open.size();
     }
 
     public synchronized boolean hasCrashed() {
@@ -317,6 +324,7 @@ public final class FaultyFiles implements NodeFiles {
 
         MemoryFile(Inode inode) {
             this.inode = inode;
+            open.add(this);
         }
 
         @Override
@@ -387,6 +395,8 @@ public final class FaultyFiles implements NodeFiles {
         }
 
         @Override
-        public void close() {}
+        public void close() {
+            open.remove(this);
+        }
     }
 }

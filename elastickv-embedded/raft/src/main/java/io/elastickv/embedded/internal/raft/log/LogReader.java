@@ -174,6 +174,13 @@ final class LogReader {
         }));
     }
 
+    /** Closes a file on the reader thread, or at once if that thread has ended. */
+    void closeLater(NodeFile file) {
+        if (!execute(() -> SegmentFiles.closeQuietly(file))) {
+            SegmentFiles.closeQuietly(file);
+        }
+    }
+
     private void serve(GroupLog group, long from, long to, int maxEntries, long maxBytes, LogReadCallback callback) {
         GroupLog.ReadPlan plan = null;
         List<LogEntry> entries;

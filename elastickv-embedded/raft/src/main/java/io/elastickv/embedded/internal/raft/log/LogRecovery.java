@@ -104,7 +104,7 @@ final class LogRecovery {
             // Apply the limit on spare files (segment files kept for reuse), which may have changed since the last run.
             // Also free the obsolete segments, in case a crash interrupted that work.
             files.trimSpares();
-            files.release(files.start());
+            files.release(files.start(), SegmentFiles::closeQuietly);
             return writer;
         } catch (IOException e) {
             locations.deleteFile();

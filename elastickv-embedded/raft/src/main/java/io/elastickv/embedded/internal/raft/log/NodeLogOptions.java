@@ -48,7 +48,7 @@ public record NodeLogOptions(
     public static final long DEFAULT_SEGMENT_BYTES = 64L << 20;
 
     /**
-     * The default number of bytes by which a segment file is extended ahead of the writes, 4 MiB. With this step,
+     * The default for the largest step by which a segment file is extended ahead of the writes, 4 MiB. With this step,
      * writes are as fast as in a fully preallocated file, so preallocation needs no background thread. On ext4, an 8
      * KiB write and its sync took on average:
      *

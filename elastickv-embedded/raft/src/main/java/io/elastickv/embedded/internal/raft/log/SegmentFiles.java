@@ -15,6 +15,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,12 @@ final class SegmentFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentFiles.class);
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();
+
+    /** Syncing a step of this size takes about a millisecond, whereas the largest step takes tens of milliseconds. */
+    private static final long SMALL_STEP_BYTES = 256 << 10;
+
+    private static final int FRAMES_PER_STEP = 512;
+    private static final int MAX_OPEN_DELETED_FILES = 16;
 
     private final NodeLogOptions options;
     private final NodeFiles files;
@@ -90,6 +97,14 @@ final class SegmentFiles {
     /** Implements {@link NodeLog#limitSegments}. May be called from any thread. */
     void limitSegments(long limitBytes) {
         segmentBytes = Math.min(limitBytes, options.segmentBytes());
+    }
+
+    /**
+     * Returns by how much to extend a segment while frames have the given size. Small frames get small steps, because
+     * their callers notice a long sync. Large frames get large steps, because each step costs an update of metadata.
+     */
+    long stepBytes(long frameLength) {
+        return Math.min(options.preallocateBytes(), Math.max(SMALL_STEP_BYTES, FRAMES_PER_STEP * frameLength));
     }
 
     /** Returns the total size of the segment files. */
@@ -203,7 +218,7 @@ final class SegmentFiles {
                 LogFormat.putSegmentHeader(block, header, crc);
                 long allocated = Math.max(size, writeFully(file, block, 0));
                 if (!header.recycled()) {
-                    long target = Math.min(allocated + options.preallocateBytes(), segmentBytes);
+                    long target = Math.min(allocated + stepBytes(0), segmentBytes);
                     writeZeros(file, allocated, target);
                     allocated = Math.max(allocated, target);
                 }
@@ -238,8 +253,12 @@ final class SegmentFiles {
         start = newStart;
     }
 
-    /** Frees the segments before {@code newStart}. The log must already record durably that they are not needed. */
-    void release(long newStart) {
+    /**
+     * Frees the segments before {@code newStart}. The log must already record durably that they are not needed.
+     *
+     * @param closer closes a deleted file. The file system releases the file's blocks only then, which is slow.
+     */
+    void release(long newStart, Consumer<NodeFile> closer) {
         // This field must be updated before the files change, so that LogReader can detect that a file was reused
         // during a read.
         start = newStart;
@@ -247,6 +266,7 @@ final class SegmentFiles {
         if (freed.isEmpty()) {
             return;
         }
+        List<NodeFile> deleted = new ArrayList<>();
         try {
             for (Map.Entry<Long, Long> segment : freed.entrySet()) {
                 Path path = path(segment.getKey());
@@ -257,6 +277,9 @@ final class SegmentFiles {
                     files.move(path, spare);
                     spares.add(spare);
                 } else {
+                    if (segment.getValue() > SMALL_STEP_BYTES && deleted.size() < MAX_OPEN_DELETED_FILES) {
+                        deleted.add(files.openForReading(path));
+                    }
                     files.delete(path);
                 }
             }
@@ -267,6 +290,8 @@ final class SegmentFiles {
             fsyncs++;
         } catch (IOException e) {
             throw new LogIoException(options.directory(), "freeing segments in", e);
+        } finally {
+            deleted.forEach(closer);
         }
         freed.clear();
         salts.keySet().removeIf(sequence -> sequence < newStart);

@@ -117,7 +117,7 @@ final class SegmentRelease {
     /** Frees the segments that {@link #begin} has selected. */
     void finish() {
         try {
-            files.release(start);
+            files.release(start, log.reader()::closeLater);
             log.reader().forget(start);
             log.locations().release(start);
         } catch (Throwable e) {

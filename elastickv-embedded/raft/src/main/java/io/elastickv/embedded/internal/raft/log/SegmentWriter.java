@@ -108,7 +108,7 @@ final class SegmentWriter {
         }
         long start = position;
         try {
-            preallocate(start + frameLength);
+            preallocate(start + frameLength, frameLength);
         } catch (IOException e) {
             throw new LogIoException(path, "writing", e);
         }
@@ -232,11 +232,11 @@ final class SegmentWriter {
      * Extends the file with zeros after {@code end} if {@code end} reaches the current file size. The next sync makes
      * the extension durable.
      */
-    private void preallocate(long end) throws IOException {
+    private void preallocate(long end, long frameLength) throws IOException {
         if (end < allocated) {
             return;
         }
-        long target = Math.max(end, Math.min(end + options.preallocateBytes(), files.segmentBytes()));
+        long target = Math.max(end, Math.min(end + files.stepBytes(frameLength), files.segmentBytes()));
         SegmentFiles.writeZeros(file(), Math.max(end, allocated), target);
         allocated = target;
         files.resized(header.sequence(), allocated);

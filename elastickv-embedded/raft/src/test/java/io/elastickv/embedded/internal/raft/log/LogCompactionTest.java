@@ -92,6 +92,44 @@ class LogCompactionTest {
     }
 
     @Test
+    void theWriterLeavesTheBlocksOfDeletedSegmentsToTheReader() {
+        FaultyFiles files = new FaultyFiles();
+        Model model = new Model();
+        try (NodeLog log = NodeLog.open(options(files).withSegmentBytes(1 << 20).withMaxSpareSegments(0))) {
+            for (long i = 1; i <= 5; i++) {
+                write(
+                        log,
+                        model,
+                        new Model.Step().entry(1, i, 1, new byte[600 << 10]).commit(1, i));
+            }
+            int open = files.openFiles();
+
+            Completions.submit(log, model, new Model.Step().base(1, 5, 1));
+            log.stepWrites();
+            assertThat(names(files, ".wal")).hasSize(1);
+            assertThat(files.openFiles()).isEqualTo(open + 4);
+
+            log.stepReads();
+            assertThat(files.openFiles()).isEqualTo(open);
+        }
+    }
+
+    @Test
+    void smallWritesExtendASegmentInSmallSteps() {
+        Model model = new Model();
+        try (NodeLog log = NodeLog.open(
+                NodeLogOptions.of(DIRECTORY, "n1").withFiles(new FaultyFiles()).withStepping())) {
+            for (long i = 1; i <= 2_000; i++) {
+                write(log, model, new Model.Step().entry(1, i, 1, new byte[100]));
+            }
+            assertThat(log.sizeBytes()).isBetween(256L << 10, 1L << 20);
+
+            write(log, model, new Model.Step().entry(1, 2_001, 1, new byte[1 << 20]));
+            assertThat(log.sizeBytes()).isGreaterThan(5L << 20);
+        }
+    }
+
+    @Test
     void shrinkingDeletesTheSparesAndEverySegmentThatIsCompactedLater() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
