@@ -206,5 +206,8 @@ public final class RpcMethods {
     /** Tells the holder of a key lease to drop some keys or the lease. */
     public static final int KEY_INVALIDATION = 53;
 
+    /** Asks whether a node is writing a checkpoint. Releases up to 0.5.0 have no handler, and count as not writing. */
+    public static final int CHECKPOINT_TURN = 71;
+
     private RpcMethods() {}
 }

@@ -66,6 +66,8 @@ public final class CheckpointService {
                 threads.background(),
                 () -> threads.control(this::poll),
                 environment::nanoTime);
+        checkpointer.take(
+                new CheckpointTurns(config.name(), rpc, environment::nanoTime, () -> threads.control(this::poll)));
         this.server = new SnapshotServer(
                 filesOf,
                 senders,

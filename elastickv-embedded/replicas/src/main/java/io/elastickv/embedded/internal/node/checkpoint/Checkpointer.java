@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.SpaceReclaimer.Step;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
+import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
@@ -47,6 +48,8 @@ import org.slf4j.LoggerFactory;
  *       space of deleted data (see {@link SpaceReclaimer}).
  * </ol>
  *
+ * <p>A checkpoint that is merely due also waits for its {@linkplain CheckpointTurns turn} among the group's replicas.
+ *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
  */
 public final class Checkpointer {
@@ -62,6 +65,9 @@ public final class Checkpointer {
      * its urgency rises as the log grows. A routine checkpoint therefore goes first only if it is clearly overdue.
      */
     private static final double RECLAIM_URGENCY = 1.5;
+
+    /** From this urgency on, a checkpoint does not wait for the checkpoints of the shard's other replicas. */
+    private static final double OVERDUE_URGENCY = 1.75;
 
     private static final long MIN_DELETED_BYTES = 64 << 10;
 
@@ -97,6 +103,7 @@ public final class Checkpointer {
 
     private volatile IntPredicate claimed = group -> false;
     private volatile @Nullable DiskKeeper disk;
+    private volatile @Nullable CheckpointTurns turns;
 
     /** Whether the disk has room for only one checkpoint of each group. Only the polling thread uses the field. */
     private boolean keepsOne;
@@ -185,6 +192,11 @@ public final class Checkpointer {
         disk = keeper;
     }
 
+    /** Makes routine checkpoints wait for those of the other replicas. */
+    void take(CheckpointTurns value) {
+        turns = value;
+    }
+
     /** Stops starting checkpoints. A checkpoint in progress may fail after this call. */
     public void close() {
         closed = true;
@@ -225,7 +237,10 @@ public final class Checkpointer {
             }
             CheckpointedReplica surplus = withSurplus(sorted.values(), pressing);
             next = surplus != null ? surplus : mostUrgent(sorted.values(), pressing);
-            running = next;
+            if (surplus == null && next != null && awaitsTurn(next, pressing)) {
+                next = null;
+            }
+            setRunning(next);
             if (surplus != null) {
                 step = Step.KEEP_ONLY_NEWEST;
             } else if (next != null) {
@@ -238,6 +253,27 @@ public final class Checkpointer {
                 keeper.makeRoomFor(next);
             }
             start(next, step);
+        }
+    }
+
+    private boolean awaitsTurn(CheckpointedReplica group, Set<Integer> pressing) {
+        CheckpointTurns shared = turns;
+        ReplicaStatus status = group.status();
+        double urgency = urgency(status, group.groupId(), pressing, requested.contains(group.groupId()));
+        return shared != null
+                && urgency < OVERDUE_URGENCY
+                && reclaimingStep(group) == Step.NONE
+                && !shared.tryTake(status.committedConfiguration().voters().stream()
+                        .map(MemberId::node)
+                        .toList());
+    }
+
+    @GuardedBy("this")
+    private void setRunning(@Nullable CheckpointedReplica group) {
+        running = group;
+        CheckpointTurns shared = turns;
+        if (shared != null) {
+            shared.setWriting(group != null);
         }
     }
 
@@ -471,7 +507,7 @@ public final class Checkpointer {
         int failures = 0;
         synchronized (this) {
             if (running == group) {
-                running = null;
+                setRunning(null);
                 awaited = false;
             }
             Attempts now = attempts.computeIfAbsent(group.groupId(), id -> new Attempts());
