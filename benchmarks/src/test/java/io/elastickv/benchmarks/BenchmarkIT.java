@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a small version of every benchmark to check that it works. The speed is not checked. */
 @Timeout(240)
@@ -102,6 +104,12 @@ class BenchmarkIT {
 
         assertThat(tableRows("storage-limits --storage heap --scenarios delete --percent 1 --settle 0"))
                 .anyMatch(row -> row.contains("Live heap"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hot-key", "hot-queue", "hot-lock", "tail --megabytes 1"})
+    void noCallFailsInAScenarioWithProcesses(String scenario) {
+        tableRows("elastic " + scenario + " --load 8 --seconds 1 --settle 1 --rounds 1");
     }
 
     /** Runs a command and returns the rows of its table without the header. */

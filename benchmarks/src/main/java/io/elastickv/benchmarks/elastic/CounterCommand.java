@@ -1,23 +1,15 @@
 package io.elastickv.benchmarks.elastic;
 
-import io.elastickv.api.Bytes;
-import io.elastickv.api.ElastickvNode;
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.benchmarks.cluster.ReleaseOption;
 import io.elastickv.benchmarks.cluster.Workspace;
-import io.elastickv.benchmarks.measure.ClosedLoop;
+import io.elastickv.benchmarks.elastic.HotObjectRun.Kind;
 import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.benchmarks.measure.ProcessUsage;
-import io.elastickv.benchmarks.measure.Samples;
-import io.elastickv.samples.LocalCluster;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,11 +19,8 @@ import picocli.CommandLine.Spec;
 /** Measures the rate of one counter that all nodes increment. */
 @Command(name = "counter", description = "Runs each node in a separate process. All nodes increment one counter.")
 public final class CounterCommand implements Callable<Integer> {
-    private static final Bytes KEY = Bytes.utf8("counter:hot");
 
     /** The optimizing compiler would use up the quota. */
-    private static final List<String> JVM_OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
-
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -77,70 +66,11 @@ public final class CounterCommand implements Callable<Integer> {
 
     private double measure(String build, String classPath) throws IOException, InterruptedException {
         try (TemporaryDirectory data = workspace.create();
-                CpuQuota quota = new CpuQuota(quotaPercent, 10);
-                LocalCluster<ChildJvm> cluster = new LocalCluster<>(data.path(), member -> start(member, classPath))) {
-            cluster.form(nodes, child -> child.ask("succeeded"));
-            List<Long> pids =
-                    cluster.nodes().stream().map(child -> child.process().pid()).toList();
-            pids.forEach(quota::add);
-            TimeUnit.SECONDS.sleep(warm);
-            quota.limit(pids);
-            TimeUnit.SECONDS.sleep(seconds);
-            quota.takeSaturation(pids);
-            Samples rates = new Samples();
-            long versionBefore = Long.parseLong(cluster.nodes().get(0).ask("version"));
-            long countBefore = total(cluster, "succeeded");
-            for (int round = 0; round < rounds; round++) {
-                long before = total(cluster, "succeeded");
-                long startNanos = System.nanoTime();
-                TimeUnit.SECONDS.sleep(seconds);
-                rates.add((total(cluster, "succeeded") - before) * 1e9 / (System.nanoTime() - startNanos));
-            }
-            long entries = Long.parseLong(cluster.nodes().get(0).ask("version")) - versionBefore;
-            double perEntry = (double) (total(cluster, "succeeded") - countBefore) / entries;
-            System.out.printf(
-                    Locale.ROOT, "%s: %s increments per second, %.1f per log entry%n", build, rates, perEntry);
-            quota.printSaturation(pids);
-            long failed = total(cluster, "stop");
-            long excess = Long.parseLong(cluster.nodes().get(0).ask("value")) - total(cluster, "succeeded");
-            if (failed != 0 || excess != 0) {
-                throw new IllegalStateException(failed + " increments failed, and the counter is off by " + excess);
-            }
-            return rates.median();
+                CpuQuota quota = new CpuQuota(quotaPercent, 10)) {
+            Duration warming = Duration.ofSeconds(warm);
+            return new HotObjectRun(
+                            Kind.COUNTER, nodes, nodes * load, quota, warming, Duration.ofSeconds(seconds), rounds)
+                    .measure(data.path(), build, classPath);
         }
-    }
-
-    private ChildJvm start(LocalCluster.Member member, String classPath) {
-        return ChildJvm.start(
-                "node " + member.name(),
-                ChildJvm.command(JVM_OPTIONS, classPath, CounterCommand.class, member.toArgument(), load),
-                Redirect.INHERIT);
-    }
-
-    private static long total(LocalCluster<ChildJvm> cluster, String request) {
-        cluster.nodes().forEach(child -> child.send(request));
-        return cluster.nodes().stream()
-                .mapToLong(child -> Long.parseLong(child.receive()))
-                .sum();
-    }
-
-    /** The entry point of a node's process. The arguments are the member and the load. */
-    public static void main(String[] args) {
-        ChildJvm.serve(() -> {
-            ElastickvNode node = LocalCluster.Member.parse(args[0])
-                    .builder()
-                    .shards(8)
-                    .eventLoops(1)
-                    .requestTimeout(Duration.ofSeconds(30))
-                    .start();
-            node.awaitReady(Duration.ofMinutes(2));
-            ClosedLoop loop = new ClosedLoop(index -> node.asyncStore().increment(KEY, 1), Integer.parseInt(args[1]));
-            return request -> switch (request[0]) {
-                case "stop" -> loop.stopAndCountFailed();
-                case "version" -> node.store().get(KEY).orElseThrow().version();
-                case "value" -> node.store().increment(KEY, 0);
-                default -> loop.succeeded();
-            };
-        });
     }
 }

@@ -35,18 +35,24 @@ public final class ElasticCommand implements Callable<Integer> {
     /** The available scenarios. */
     public enum Run {
         HOT_SHARD,
+        HOT_KEY,
+        HOT_QUEUE,
+        HOT_LOCK,
         MOVING_HOT_SPOT,
         JOIN,
-        SPEEDUP
+        SPEEDUP,
+        TAIL
     }
 
     @Parameters(
             paramLabel = "SCENARIO",
             showDefaultValue = Visibility.NEVER,
             description = "The scenario. hot-shard sends all load to one shard of a five-node cluster. "
+                    + "hot-key reads one key, first without and then with relief. In hot-queue and hot-lock, all "
+                    + "five nodes use one queue or one lock. "
                     + "moving-hot-spot sends all load to slots that change regularly, first with automation off "
                     + "and then with automation on. join adds a fourth node to three busy nodes. speedup "
-                    + "compares clusters of different sizes.")
+                    + "compares clusters of different sizes. tail measures the slowest puts at a fixed rate.")
     private Run run = Run.HOT_SHARD;
 
     @Option(names = "--load", paramLabel = "N", description = "The number of operations in flight.")
@@ -70,7 +76,10 @@ public final class ElasticCommand implements Callable<Integer> {
     @Option(names = "--most", paramLabel = "S", description = "The maximum seconds to wait for the cluster to react.")
     private int most = 60;
 
-    @Option(names = "--rounds", paramLabel = "N", description = "For speedup: the number of repetitions.")
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            description = "For speedup, hot-queue and hot-lock: the number of measurements.")
     private int rounds = 11;
 
     @Option(
@@ -84,7 +93,10 @@ public final class ElasticCommand implements Callable<Integer> {
     @Option(names = "--nodes", paramLabel = "N", description = "For speedup: the size of the smaller cluster.")
     private int nodes = 3;
 
-    @Option(names = "--rate", paramLabel = "N", description = "For hot-shard: the maximum operations per second.")
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description = "For hot-shard: the maximum operations per second. For tail: the rate of the puts.")
     private double rate = Double.POSITIVE_INFINITY;
 
     @Option(
@@ -96,9 +108,10 @@ public final class ElasticCommand implements Callable<Integer> {
     @Option(
             names = "--settle",
             paramLabel = "S",
-            description = "For join and speedup: the seconds of load between the warm-up and the measurement, during "
-                    + "which the quota already applies (default: half of --seconds). For hot-shard: the "
-                    + "seconds before the last measurement (default: 30).")
+            description =
+                    "For join, speedup and hot-key: the seconds of load between the warm-up and the measurement, during "
+                            + "which the quota already applies (default: half of --seconds). For hot-shard: the "
+                            + "seconds before the last measurement (default: 30). For tail: the seconds after each disturbance.")
     private @Nullable Integer settle;
 
     @Option(
@@ -112,6 +125,9 @@ public final class ElasticCommand implements Callable<Integer> {
             paramLabel = "N",
             description = "For hot-shard: the number of keys in the hot shard.")
     private int keysCount = ElasticSetup.KEYS;
+
+    @Option(names = "--megabytes", paramLabel = "N", description = "For tail: the total size of the values.")
+    private int megabytes = 250;
 
     @Option(
             names = "--dwell",
@@ -168,6 +184,7 @@ public final class ElasticCommand implements Callable<Integer> {
         }
         requireAtLeast(1, "--keys-count", keysCount);
         requireAtLeast(1, "--dwell", dwell);
+        requireAtLeast(1, "--megabytes", megabytes);
         requireAtLeast(1, "--duration", duration);
         requireAtLeast(1, "--baseline", baseline);
         requireAtLeast(0, "--settle", settle);
@@ -213,12 +230,20 @@ public final class ElasticCommand implements Callable<Integer> {
                 case HOT_SHARD ->
                     new HotShardRun(setup, rate, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
                             .run(directory, keys);
+                case HOT_KEY -> new HotKeyRun(setup, settling).run(directory);
+                case HOT_QUEUE, HOT_LOCK -> {
+                    HotObjectRun.Kind kind = run == Run.HOT_LOCK ? HotObjectRun.Kind.LOCK : HotObjectRun.Kind.QUEUE;
+                    new HotObjectRun(kind, 5, load, quota, setup.warming(), window, rounds)
+                            .measure(directory, release.isGiven() ? "other build" : "this build", setup.classPath());
+                    yield 0;
+                }
                 case MOVING_HOT_SPOT ->
                     new MovingHotSpotRun(setup, Duration.ofSeconds(dwell), baselineWindows, windows(duration))
                             .run(directory);
                 case JOIN ->
                     new JoinRun(setup, settling, most, Duration.ofSeconds(duration != null ? duration : 60))
                             .run(directory);
+                case TAIL -> new TailRun(setup, megabytes, rate, settling).run(directory);
                 case SPEEDUP -> new SpeedupRun(setup, sizes, proportional, settling, rounds).run(directory);
             };
             if (plot != null) {

@@ -7,7 +7,10 @@ import io.elastickv.samples.LocalCluster;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /** A cluster whose members run in separate processes, with a storageless client node in this process. */
 final class ElasticProcesses implements AutoCloseable {
@@ -16,10 +19,12 @@ final class ElasticProcesses implements AutoCloseable {
 
     private final LocalCluster<ChildJvm> members;
     private final ElastickvNode client;
+    private final Map<String, LocalCluster.Member> settings = new HashMap<>();
 
     /** Starts {@code count} members, which the quota does not limit yet, and waits until the cluster is ready. */
     ElasticProcesses(Path directory, int count, ElasticSetup setup) {
         members = new LocalCluster<>(directory, member -> {
+            settings.put(member.name(), member);
             List<String> command = ChildJvm.command(
                     JVM_OPTIONS, setup.classPath(), ElasticProcesses.class, member.toArgument(), setup.spreading());
             ChildJvm child = ChildJvm.start("node " + member.name(), command, Redirect.INHERIT);
@@ -45,13 +50,25 @@ final class ElasticProcesses implements AutoCloseable {
                     .replaceDeadNodesAfter(Duration.ofMinutes(5))
                     .start();
             node.awaitReady(WAIT_TIMEOUT);
-            return request -> "ready";
+            return request -> {
+                if (request[0].equals("close")) {
+                    node.close();
+                }
+                return request[0];
+            };
         });
     }
 
     /** Starts a node that joins the cluster, and waits until the node is ready. */
     void add() {
         members.add().ask("ready");
+    }
+
+    /** Closes a member, starts it again with its data, and waits until the member is ready. */
+    void restart(String name) {
+        members.node(name).ask("close");
+        members.stop(name);
+        members.start(Objects.requireNonNull(settings.get(name))).ask("ready");
     }
 
     ElastickvNode client() {

@@ -64,25 +64,75 @@ public final class Baselines {
     /** Measures the round-trip latency, in nanoseconds, of 100 bytes over a loopback connection. */
     public static Histogram pingPong(Duration duration) throws IOException {
         Histogram nanos = new Histogram(HIGHEST_NANOS, 3);
-        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                Socket client = new Socket(server.getInetAddress(), server.getLocalPort())) {
+        try (Echo echo = new Echo()) {
+            long endNanos = System.nanoTime() + duration.toNanos();
+            while (System.nanoTime() - endNanos < 0) {
+                long startNanos = System.nanoTime();
+                echo.roundTrip();
+                nanos.recordValue(Math.min(System.nanoTime() - startNanos, HIGHEST_NANOS));
+            }
+        }
+        return nanos;
+    }
+
+    /**
+     * Returns the least latencies, in microseconds, that a replicated store could have under an {@link OpenLoop}. All
+     * operations that are due share one write, one sync and one round trip.
+     */
+    public static Histogram openLoopFloor(Path directory, double perSecond, int valueBytes, Duration duration)
+            throws IOException {
+        Path file = directory.resolve("baseline");
+        Histogram micros = new Histogram(3);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                Echo echo = new Echo()) {
+            preallocate(channel);
+            ByteBuffer records = ByteBuffer.allocateDirect(1 << 20);
+            double intervalNanos = 1e9 / perSecond;
+            long startNanos = System.nanoTime();
+            long position = 0;
+            for (long next = 0; (double) next * intervalNanos < (double) duration.toNanos(); ) {
+                OpenLoop.parkUntil(startNanos + (long) ((double) next * intervalNanos));
+                long due = Math.max(next, (long) ((double) (System.nanoTime() - startNanos) / intervalNanos)) + 1;
+                records.clear().limit((int) Math.min(records.capacity(), (due - next) * valueBytes));
+                position = (position + channel.write(records, position)) % (FILE_BYTES - records.capacity());
+                channel.force(false);
+                echo.roundTrip();
+                for (long elapsedNanos = System.nanoTime() - startNanos; next < due; next++) {
+                    micros.recordValue((elapsedNanos - (long) ((double) next * intervalNanos)) / 1_000);
+                }
+            }
+        } finally {
+            Files.deleteIfExists(file);
+        }
+        return micros;
+    }
+
+    /** A loopback connection to a thread that returns every message. */
+    private static final class Echo implements AutoCloseable {
+        private final ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        private final Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
+        private final DataInputStream in = new DataInputStream(client.getInputStream());
+        private final OutputStream out = client.getOutputStream();
+        private final byte[] message = new byte[MESSAGE_BYTES];
+
+        Echo() throws IOException {
             client.setTcpNoDelay(true);
             client.setSoTimeout(10_000);
             Thread echo = new Thread(() -> echo(server), "baseline-echo");
             echo.setDaemon(true);
             echo.start();
-            byte[] message = new byte[MESSAGE_BYTES];
-            OutputStream out = client.getOutputStream();
-            DataInputStream in = new DataInputStream(client.getInputStream());
-            long endNanos = System.nanoTime() + duration.toNanos();
-            while (System.nanoTime() - endNanos < 0) {
-                long startNanos = System.nanoTime();
-                out.write(message);
-                in.readFully(message);
-                nanos.recordValue(Math.min(System.nanoTime() - startNanos, HIGHEST_NANOS));
-            }
         }
-        return nanos;
+
+        void roundTrip() throws IOException {
+            out.write(message);
+            in.readFully(message);
+        }
+
+        @Override
+        public void close() throws IOException {
+            client.close();
+            server.close();
+        }
     }
 
     private static void echo(ServerSocket server) {

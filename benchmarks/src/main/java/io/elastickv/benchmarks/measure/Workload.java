@@ -1,9 +1,12 @@
 package io.elastickv.benchmarks.measure;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.UnsafeBytes;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HexFormat;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** Derives keys and values from an index, so that a benchmark can verify a value without storing a copy of it. */
@@ -63,5 +66,17 @@ public final class Workload {
         x = (x ^ (x >>> 30)) * 0xbf58476d1ce4e5b9L;
         x = (x ^ (x >>> 27)) * 0x94d049bb133111ebL;
         return x ^ (x >>> 31);
+    }
+
+    /** Enqueues a message, and then receives and acknowledges any message. */
+    public static CompletableFuture<?> moveMessage(DistributedQueue<Bytes> queue, Bytes value) {
+        return queue.enqueueAsync(value)
+                .thenCompose(id -> queue.receiveAsync(Duration.ofSeconds(30)))
+                .thenCompose(message -> message.orElseThrow().acknowledgeAsync())
+                .thenAccept(valid -> {
+                    if (!valid) {
+                        throw new IllegalStateException("a delivery was stale");
+                    }
+                });
     }
 }

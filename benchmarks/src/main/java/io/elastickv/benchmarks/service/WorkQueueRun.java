@@ -8,9 +8,7 @@ import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.measure.Turns.Series;
 import io.elastickv.benchmarks.measure.Workload;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Measures the work queue against plain puts. One queue operation consists of enqueuing a message, receiving a message
@@ -19,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
  */
 record WorkQueueRun(Turns turns, BenchmarkCluster cluster, int keyCount, int valueBytes) {
     private static final int IN_FLIGHT = 64;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** Returns the number of failed operations, plus one if messages are left in the queue. */
     long run() throws InterruptedException {
@@ -27,7 +24,7 @@ record WorkQueueRun(Turns turns, BenchmarkCluster cluster, int keyCount, int val
         Bytes value = Workload.value(0, valueBytes);
         Bytes[] keys = Workload.keys(keyCount);
         Series puts = series("plain puts", i -> cluster.node(i).asyncStore().put(keys[(int) (i % keys.length)], value));
-        Series messages = series("enqueue, receive and acknowledge", i -> moveMessage(queue(i), value));
+        Series messages = series("enqueue, receive and acknowledge", i -> Workload.moveMessage(queue(i), value));
         turns.withWarmupTimes(2).measure(List.of(puts, messages));
         messages.printRatioTo(puts);
         long left = queue(0).counts().size();
@@ -39,17 +36,6 @@ record WorkQueueRun(Turns turns, BenchmarkCluster cluster, int keyCount, int val
 
     private DistributedQueue<Bytes> queue(long index) {
         return cluster.node(index).queue("work", Codecs.bytes());
-    }
-
-    private static CompletableFuture<?> moveMessage(DistributedQueue<Bytes> queue, Bytes value) {
-        return queue.enqueueAsync(value)
-                .thenCompose(id -> queue.receiveAsync(PATIENCE))
-                .thenCompose(message -> message.orElseThrow().acknowledgeAsync())
-                .thenAccept(valid -> {
-                    if (!valid) {
-                        throw new IllegalStateException("a delivery was stale");
-                    }
-                });
     }
 
     private static Series series(String name, ClosedLoop.Operation operation) {
