@@ -7,6 +7,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.OperationInfo;
+import io.elastickv.api.PlanInfo;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.ShardLoadInfo;
@@ -50,6 +51,7 @@ final class StatusCommand extends Subcommand {
         ClusterLoads loads = loads(cluster);
         List<OperationInfo> shown = shown(cluster.operations(), operations);
         ClusterStatus known = cluster.status();
+        List<String> hotSpots = loads == null ? List.of() : hotSpots(cluster);
         Output output = output();
         if (output.isJson()) {
             Json status = Json.of("clusterId", cluster.clusterId())
@@ -66,6 +68,7 @@ final class StatusCommand extends Subcommand {
                     .and("writesWait", known.writesWait())
                     .and("health", known.health())
                     .and("problems", known.problems())
+                    .and("hotSpots", hotSpots)
                     .and("meetingPlace", known.meetingPlace());
             if (replicas) {
                 status.and(
@@ -81,6 +84,7 @@ final class StatusCommand extends Subcommand {
                 + ", automation " + Figures.word(cluster.automation()));
         output.text("health: " + Figures.word(known.health()));
         known.problems().forEach(problem -> output.text("  " + problem));
+        hotSpots.forEach(output::text);
         output.text("", nodes(cluster, loads), "", shards(cluster, loads));
         output.text("");
         known.machines().entrySet().stream()
@@ -114,6 +118,19 @@ final class StatusCommand extends Subcommand {
         } catch (ElastickvException e) {
             output().warning("the load figures are unavailable: " + CommandLines.firstLine(e));
             return null;
+        }
+    }
+
+    /** Returns the planner's descriptions of the hot spots that only the application can dissolve. */
+    private List<String> hotSpots(ClusterView cluster) {
+        try {
+            return cluster.plan(session().timeout()).notDone().stream()
+                    .filter(skipped -> skipped.rule().equals("HOT_SPOT"))
+                    .map(PlanInfo.NotDone::reason)
+                    .toList();
+        } catch (ElastickvException e) {
+            output().warning("the hot spots are unavailable: " + CommandLines.firstLine(e));
+            return List.of();
         }
     }
 

@@ -51,7 +51,7 @@ final class CommandExecutor {
     private final SlotRanges owned;
     private final ShardStore store;
     private final ServiceState system;
-    private final LoadMeter meter;
+    final LoadMeter meter;
 
     CommandExecutor(long epoch, SlotRanges owned, ShardStore store, ServiceState system, LoadMeter meter) {
         this.wrongShard = new CommandResult.WrongShard(epoch);

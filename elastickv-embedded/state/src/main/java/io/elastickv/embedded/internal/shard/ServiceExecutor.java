@@ -53,6 +53,9 @@ final class ServiceExecutor {
         } else if (!command.slots().stream().allMatch(owned::contains)) {
             return new TransactionResult.Regroup(owned.startOfRun(command.slot()), owned.endOfRun(command.slot()));
         } else if (command instanceof CoordinationCommand lease) {
+            if (lease instanceof CoordinationCommand.Acquire || lease instanceof CoordinationCommand.Release) {
+                data.meter.usedLock(lease.slot());
+            }
             return system.leases.execute(lease, this::onData);
         } else if (command instanceof Command.Data change) {
             return onData(change);

@@ -1,17 +1,22 @@
 package io.elastickv.embedded.internal.node.placement;
 
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Pace;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
+import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.LoopDelays;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -19,13 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures and announces this node's pace, and hands its leaderships over while the node is slow (ADR 0098). Used only
- * by the control thread.
+ * Measures and announces this node's pace, and hands its leaderships over while the node is slow (ADR 0098). A
+ * saturated node hands over only the catalog. Used only by the control thread.
  */
 final class PaceWatch {
     static final long TICK_MILLIS = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(PaceWatch.class);
+    private static final PlanSettings.Balance BALANCE = PlanSettings.DEFAULT.balance();
 
     private final NodeContext context;
     private final Peers peers;
@@ -33,6 +39,9 @@ final class PaceWatch {
     private final Reports reports;
     private final Map<String, String> ownAttributes;
     private final Runnable notifyPeers;
+    /** A new driver needs seconds to learn the loads, so a moving hot spot must not chase the driver around. */
+    private final OncePerInterval driverMoves = new OncePerInterval(Duration.ofSeconds(30));
+
     private Slowness slowness = new Slowness();
     private long sampledNanos;
 
@@ -78,7 +87,27 @@ final class PaceWatch {
         } else if (!pace.slow() && wasSlow) {
             LOG.info("node {} is no longer slow, and may lead again", report.node());
         } else if (pace.slow()) {
-            handOver(successors(others, catalog));
+            handOver(context.hosts().values(), successors(others, catalog));
+        } else {
+            relieveOfDriver(report, others, catalog);
+        }
+    }
+
+    /**
+     * Passes the leadership of the catalog, and with it the placement driver, from a saturated node to a node with
+     * spare capacity. The driver is busiest when a hot spot is spread, and would take its time from the hottest node.
+     */
+    private void relieveOfDriver(LoadReport report, List<String> others, CatalogState catalog) {
+        ShardHost host = context.hosts().get(Catalog.GROUP);
+        if (host == null || !host.isLeader() || !(report.utilization() >= BALANCE.scarce())) {
+            return;
+        }
+        List<String> roomy = successors(others, catalog).stream()
+                .filter(node ->
+                        Stream.ofNullable(peers.pace(node)).anyMatch(pace -> pace.usePercent() <= 100 * BALANCE.room()))
+                .toList();
+        if (!roomy.isEmpty() && driverMoves.tryAcquire(sampledNanos)) {
+            handOver(List.of(host), roomy);
         }
     }
 
@@ -127,8 +156,8 @@ final class PaceWatch {
         return Boolean.parseBoolean(attributes.getOrDefault(Peers.MEETS, "true"));
     }
 
-    private void handOver(List<String> successors) {
-        for (ShardHost host : context.hosts().values()) {
+    private void handOver(Collection<ShardHost> hosts, List<String> successors) {
+        for (ShardHost host : hosts) {
             if (host.isLeader()) {
                 host.loop().executeUnlessEnded(() -> host.group().leadership().handOver(successors::contains));
             }

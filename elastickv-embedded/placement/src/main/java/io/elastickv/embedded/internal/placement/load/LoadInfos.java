@@ -77,6 +77,9 @@ public final class LoadInfos {
     private static List<HotKeyInfo> keys(Collection<RelievedKey> relievedKeys, List<HotKey> hot) {
         List<HotKeyInfo> keys = new ArrayList<>();
         for (HotKey key : hot) {
+            if (key.kind() != HotKey.Kind.KEY) {
+                continue;
+            }
             boolean relieved = relievedKeys.contains(new RelievedKey(key.slot(), key.key()));
             keys.add(new HotKeyInfo(key.slot(), key.key(), key.shareOfSlot(), relieved));
         }

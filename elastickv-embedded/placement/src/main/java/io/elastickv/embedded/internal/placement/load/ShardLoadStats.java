@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.placement.load;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.common.ServiceLoad;
 import io.elastickv.embedded.internal.placement.plan.model.HotKey;
 import io.elastickv.embedded.internal.placement.plan.model.SlotLoads;
 import io.elastickv.embedded.internal.shard.meter.MeterReading;
@@ -144,7 +145,15 @@ public record ShardLoadStats(
                 .map(each -> new HotKey(
                         each.getKey().slot(),
                         each.getKey().key(),
-                        Math.min(1, each.getValue() / slots.of(each.getKey().slot()))))
+                        Math.min(1, each.getValue() / slots.of(each.getKey().slot())),
+                        kindOf(each.getKey().key())))
                 .toList();
+    }
+
+    private static HotKey.Kind kindOf(Bytes key) {
+        if (key.equals(ServiceLoad.QUEUE)) {
+            return HotKey.Kind.QUEUE;
+        }
+        return key.equals(ServiceLoad.LOCK) ? HotKey.Kind.LOCK : HotKey.Kind.KEY;
     }
 }

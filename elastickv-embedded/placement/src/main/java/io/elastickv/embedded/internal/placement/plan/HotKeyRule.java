@@ -60,7 +60,7 @@ final class HotKeyRule extends PlanRule {
     @Nullable
     HotKey dominant(int shard) {
         for (HotKey key : shards.load(shard).hotKeys()) {
-            if (share(shard, key) >= settings.relieveShare()) {
+            if (key.kind() == HotKey.Kind.KEY && share(shard, key) >= settings.relieveShare()) {
                 return key;
             }
         }

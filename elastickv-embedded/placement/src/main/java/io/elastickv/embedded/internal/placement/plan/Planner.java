@@ -36,6 +36,7 @@ public final class Planner {
         new DrainRule(planning).apply();
         HotKeyRule hotKeys = new HotKeyRule(planning);
         hotKeys.apply();
+        new HotSpotAdvice(planning).apply();
         SpreadRule.apply(planning, hotKeys);
         new MergeRule(planning).apply();
         new LeaderBalance(planning).apply();

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.placement.plan;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.Loads;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
+import java.util.stream.IntStream;
 
 /**
  * Determines whether spreading load over more nodes is worthwhile. Client operations are logged, sent and applied in
@@ -70,6 +71,7 @@ final class Shortage {
     private final boolean[] reason;
     private final boolean[] room;
     private final boolean nowhere;
+    private final boolean justifiesSplits;
 
     Shortage(NodeTable nodes, ShardTable shards, Loads loads, PlanSettings.Balance balance, SpreadingNodes spreading) {
         scarce = balance.scarce();
@@ -108,6 +110,8 @@ final class Shortage {
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
+        justifiesSplits = IntStream.range(0, nodes.size)
+                .anyMatch(n -> nodes.active[n] && (!(use[n] < scarce) || nodes.leaders[n] == 0));
     }
 
     /**
@@ -147,6 +151,14 @@ final class Shortage {
     /** Returns whether the node has reported that it is short of capacity. */
     boolean isSaturated(int node) {
         return use[node] >= PlanSettings.DEFAULT.balance().scarce();
+    }
+
+    /**
+     * Returns whether an uneven load is worth a split, which briefly delays requests. That is not the case while every
+     * node leads some shard and reports spare capacity.
+     */
+    boolean justifiesSplits() {
+        return justifiesSplits;
     }
 
     /** Returns whether the node may take load from a node that is short of capacity. */

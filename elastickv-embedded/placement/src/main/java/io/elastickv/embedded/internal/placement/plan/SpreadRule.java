@@ -152,7 +152,7 @@ final class SpreadRule extends PlanRule {
         // Ignore shards with much less load than the average shard on this node. Moving them would disturb clients
         // without noticeably lowering the node's load.
         double least = nodes.load[from] / Math.max(1, shards.countOn(from)) / 4;
-        boolean mayDivide = isOverloaded(from) && planning.shortage.isOn(from);
+        boolean mayDivide = isOverloaded(from) && planning.shortage.isOn(from) && planning.shortage.justifiesSplits();
         boolean waits = mayDivide && waitsForOtherShards(from, least);
         Shift best = null;
         double most = 0;

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests each rule of the planner separately. */
@@ -335,9 +336,63 @@ final class PlannerTest {
         assertThat(operations()).singleElement().isInstanceOf(Operation.SplitShard.class);
     }
 
+    @Test
+    void aHotSpotInOneSlotOfASaturatedNodeIsExplained() {
+        nodes("a", "b", "c");
+        shard(1, "a", "b", "c");
+        load(1, 100, 4900, 100);
+        assertThat(hotSpots(0.5)).isEmpty();
+        assertThat(hotSpots(1)).singleElement().asString().contains("slot 101", "one hash tag");
+        withHotKey(0.9);
+        assertThat(hotSpots(1)).singleElement().asString().contains("reads of one key");
+        withHotKey(0.9, HotKey.Kind.QUEUE);
+        assertThat(hotSpots(1)).singleElement().asString().contains("one queue");
+        withHotKey(0.9, HotKey.Kind.LOCK);
+        assertThat(hotSpots(1)).singleElement().asString().contains("one lock");
+        assertThat(operations()).noneMatch(Operation.RelieveKey.class::isInstance);
+
+        load(1, 2000, 2000, 2000);
+        assertThat(hotSpots(1)).isEmpty();
+    }
+
+    private Plan planWithUses(double a, double b, double c) {
+        CatalogView view = new CatalogView(nodes, shards, running, List.of(), settings, true);
+        return Planner.plan(view, new Loads(loads, Map.of("a", a, "b", b, "c", c)), NOW);
+    }
+
+    private List<String> hotSpots(double use) {
+        return planWithUses(use, 0.2, 0.2).notDone().stream()
+                .filter(skipped -> skipped.rule() == Rule.HOT_SPOT)
+                .map(Plan.NotDone::reason)
+                .toList();
+    }
+
+    @Test
+    void leadersAreEvenedOutByASplitOnlyIfSomeNodeIsSaturated() {
+        nodes("a", "b", "c");
+        List<String> leaders = List.of("a", "a", "b", "c");
+        for (int id = 0; id < leaders.size(); id++) {
+            String leader = leaders.get(id);
+            shard(
+                    id,
+                    Stream.concat(Stream.of(leader), Stream.of("a", "b", "c"))
+                            .distinct()
+                            .toArray(String[]::new));
+            load(id, 1000, 1000, 1000, 1000);
+        }
+        assertThat(planWithUses(0.3, 0.3, 0.3).operations()).isEmpty();
+        assertThat(planWithUses(0.3, 0.9, 0.3).operations())
+                .singleElement()
+                .matches(step -> step.operation() instanceof Operation.SplitShard);
+    }
+
     private void withHotKey(double share) {
+        withHotKey(share, HotKey.Kind.KEY);
+    }
+
+    private void withHotKey(double share, HotKey.Kind kind) {
         ShardLoad load = loads.get(1);
-        HotKey key = new HotKey(101, Bytes.utf8("k"), share);
+        HotKey key = new HotKey(101, Bytes.utf8("k"), share, kind);
         loads.put(
                 1,
                 new ShardLoad(

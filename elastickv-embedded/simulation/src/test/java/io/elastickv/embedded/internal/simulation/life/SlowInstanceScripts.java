@@ -170,6 +170,19 @@ interface SlowInstanceScripts {
     }
 
     @Test
+    default void aSaturatedNodeHandsOverThePlacementDriverButKeepsItsShards() {
+        script(life -> {
+            TimedFleet fleet = new TimedFleet(life, 3, 6, false, MeetingPlaceWait.WHEN_ALONE);
+            Instance saturated = fleet.leaderOf(Catalog.GROUP);
+            saturated.throttle(MILLI); // The node reports that it uses all of its quota, but is not slow.
+            life.pass(10 * SECOND);
+
+            assertThat(TimedFleet.groupsLedBy(saturated)).isNotEmpty().doesNotContain(Catalog.GROUP);
+            assertThat(fleet.warnings()).isEmpty();
+        });
+    }
+
+    @Test
     default void aDistantNodeKeepsItsLeasesWhileNothingIsWritten() {
         script(life -> {
             life.leaseReads = true;

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.shard.meter;
 
+import io.elastickv.embedded.internal.common.ServiceLoad;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * slot's most frequently used keys. Immutable except for these counts.
  */
 final class HotSlots {
+    private static final byte[] QUEUE_KEY = ServiceLoad.QUEUE.toByteArray();
 
     /** The maximum number of hot slots to track. A hot spot is usually confined to one or two slots. */
     private static final int MAX_SLOTS = 8;
@@ -38,7 +41,7 @@ final class HotSlots {
     void offer(int slot, byte[] key) {
         SpaceSaving sketch = of(slot);
         if (sketch != null) {
-            sketch.offer(key);
+            sketch.offer(HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE ? QUEUE_KEY : key);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.shard.meter;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elastickv.embedded.internal.common.ServiceLoad;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +34,8 @@ public final class LoadMeter {
     private static final long MIN_WINDOW_NANOS = 500_000_000L;
     /** Averages below this value are rounded to zero, which they would otherwise never reach. */
     private static final double NEGLIGIBLE = 1e-3;
+
+    private static final byte[] LOCK_KEY = ServiceLoad.LOCK.toByteArray();
 
     private static final int TIMED_ONE_IN = 7;
     /**
@@ -156,6 +159,11 @@ public final class LoadMeter {
         if (watched != null && leading) {
             watched.offer(slot, key);
         }
+    }
+
+    /** Records a command on a lock, a semaphore or an election. Called on the apply thread. */
+    public void usedLock(int slot) {
+        wrote(slot, LOCK_KEY);
     }
 
     /** Records a write that has no single key, such as a range delete. Called on the apply thread. */

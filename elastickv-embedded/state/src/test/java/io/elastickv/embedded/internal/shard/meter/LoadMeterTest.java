@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.offset;
 import static org.assertj.core.api.Assertions.within;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.EvictionMarks;
+import io.elastickv.embedded.internal.common.ServiceLoad;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -203,6 +206,25 @@ final class LoadMeterTest {
         }
         assertThat(reading.writesPerSecond()).isCloseTo(100, offset(10.0));
         assertThat(reading.hotKeys()).extracting(MeterReading.Key::key).containsExactly(key("hot"));
+    }
+
+    @Test
+    void theEntriesOfQueuesAndLocksCountAsOneKeyEach() {
+        meter.roll(now, true);
+        MeterReading reading = MeterReading.NONE;
+        for (int i = 0; i < 5; i++) {
+            for (int j = 0; j < 200; j++) {
+                meter.wrote(
+                        110,
+                        HiddenKeys.of(HiddenKeys.QUEUE, 110, key("message " + i + " " + j))
+                                .toByteArray());
+                meter.usedLock(111);
+            }
+            reading = second(meter, true);
+        }
+        assertThat(reading.hotKeys())
+                .extracting(hot -> Bytes.copyOf(hot.key()))
+                .containsExactlyInAnyOrder(ServiceLoad.QUEUE, ServiceLoad.LOCK);
     }
 
     @Test

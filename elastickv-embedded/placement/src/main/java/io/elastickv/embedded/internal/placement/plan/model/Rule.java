@@ -24,6 +24,8 @@ public enum Rule {
      * the load of one key.
      */
     HOT_KEY(false),
+    /** Explains a hot spot that only the application can dissolve. This rule plans no operation. */
+    HOT_SPOT(false),
     /** Splits a shard that is too hot or too large. */
     SPLIT(false),
     /**
