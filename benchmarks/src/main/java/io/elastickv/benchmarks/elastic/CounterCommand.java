@@ -20,7 +20,6 @@ import picocli.CommandLine.Spec;
 @Command(name = "counter", description = "Runs each node in a separate process. All nodes increment one counter.")
 public final class CounterCommand implements Callable<Integer> {
 
-    /** The optimizing compiler would use up the quota. */
     @Spec
     private CommandSpec spec = CommandSpec.create();
 

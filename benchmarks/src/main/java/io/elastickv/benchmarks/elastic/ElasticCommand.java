@@ -108,10 +108,10 @@ public final class ElasticCommand implements Callable<Integer> {
     @Option(
             names = "--settle",
             paramLabel = "S",
-            description =
-                    "For join, speedup and hot-key: the seconds of load between the warm-up and the measurement, during "
-                            + "which the quota already applies (default: half of --seconds). For hot-shard: the "
-                            + "seconds before the last measurement (default: 30). For tail: the seconds after each disturbance.")
+            description = "For join, speedup and hot-key: the seconds of load between the warm-up and the "
+                    + "measurement, during which the quota already applies (default: half of --seconds). For "
+                    + "hot-shard: the seconds before the last measurement (default: 30). For tail: the seconds "
+                    + "after each disturbance.")
     private @Nullable Integer settle;
 
     @Option(

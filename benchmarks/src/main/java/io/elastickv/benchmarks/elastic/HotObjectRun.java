@@ -30,6 +30,8 @@ record HotObjectRun(Kind kind, int nodes, int load, CpuQuota quota, Duration war
     private static final String NAME = "hot";
     private static final Bytes KEY = Bytes.utf8("counter:hot");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /** The optimizing compiler would use up the quota. */
     private static final List<String> JVM_OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
     /** The object, and the unit of its rate. */

@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SlowdownTest {
@@ -9,11 +11,13 @@ class SlowdownTest {
     private static final long TICK_MILLIS = 20;
 
     private final Slowdown slowdown = new Slowdown();
+    private final List<Slowdown.Meter> loops =
+            Stream.generate(slowdown::newMeter).limit(8).toList();
     private long nowNanos = -5_000 * MILLI;
 
     private void tick(long delayMillis) {
         nowNanos += (TICK_MILLIS + delayMillis) * MILLI;
-        slowdown.record(delayMillis * MILLI, nowNanos);
+        loops.forEach(loop -> loop.record(delayMillis * MILLI, nowNanos));
     }
 
     private void run(long millis, long delayMillis) {
@@ -46,6 +50,17 @@ class SlowdownTest {
 
         run(10_000, 0);
         assertThat(slowdown.factor()).isEqualTo(1);
+    }
+
+    @Test
+    void theSlowestThreadDeterminesTheFactor() {
+        Slowdown.Meter slow = slowdown.newMeter();
+        for (int i = 0; i < 30; i++) {
+            run(320, 0);
+            slow.record(300 * MILLI, nowNanos);
+        }
+
+        assertThat(slowdown.factor()).isGreaterThan(4);
     }
 
     @Test

@@ -166,8 +166,9 @@ class ClusterChannelTest {
     @Test
     void aPeerThatReportsItsSlowdownMayBeSilentForLonger() throws Exception {
         Slowdown slowdown = new Slowdown();
+        Slowdown.Meter loop = slowdown.newMeter();
         for (int i = 0; i < 100; i++) {
-            slowdown.record(seconds(1), seconds(i));
+            loop.record(seconds(1), seconds(i));
         }
         List<PeerAddress> addresses = TestNode.addresses(2);
         ChannelConfig.Timeouts timeouts = TestNode.unreachableAfter(Duration.ofMillis(600));

@@ -28,8 +28,9 @@ class LazyMergeTest {
     @Test
     void aSlowNodeSearchesLessOften() {
         complete = false;
+        Slowdown.Meter loop = slowdown.newMeter();
         for (long second = 0; second < 100; second++) {
-            slowdown.record(1_000_000_000, second * 1_000_000_000);
+            loop.record(1_000_000_000, second * 1_000_000_000);
         }
 
         assertThat(searchesIn(100)).isEqualTo(100 / Slowdown.MAX_FACTOR);

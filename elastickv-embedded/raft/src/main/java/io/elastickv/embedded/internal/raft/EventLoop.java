@@ -129,6 +129,7 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     private final LoopDelays delays = new LoopDelays();
     final Slowdown slowdown;
+    private final Slowdown.Meter lateness;
 
     /**
      * Creates an event loop, which runs once {@link #start()} is called.
@@ -150,6 +151,7 @@ public final class EventLoop implements Executor, AutoCloseable {
             Surroundings surroundings) {
         this.surroundings = surroundings;
         this.slowdown = surroundings.slowdown();
+        this.lateness = slowdown.newMeter();
         this.nanos = nanos;
         this.nowNanos = nanos.getAsLong();
         this.nextTickNanos = nowNanos;
@@ -432,7 +434,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         if (nowNanos - nextTickNanos >= 0) {
             long lateNanos = wasTicking ? nowNanos - nextTickNanos : 0;
             delays.tickWasLate(lateNanos);
-            slowdown.record(lateNanos, nowNanos);
+            lateness.record(lateNanos, nowNanos);
             nextTickNanos = nowNanos + TICK_NANOS;
             nextTicker = 0;
             while (nextTicker < tickers.size()) {

@@ -12,8 +12,8 @@ import io.elastickv.embedded.internal.placement.plan.model.ShardState;
  *
  * <p>If each node leads only a few shards, moving whole shards cannot give the nodes equal loads. In that case, this
  * rule splits off a part of one shard and lets a less loaded node lead the new shard. The split waits until no other
- * placement operation is running or planned. By default, the split also waits until some node is saturated; see
- * {@link Shortage#justifiesSplits}.
+ * placement operation is running or planned. By default, the split also waits until some node is saturated or leads no
+ * shard; see {@link Shortage#justifiesSplits}.
  *
  * <p>If a node has run out of CPU capacity, this rule does not split the node's shards to even out the leaders' work.
  * Only the total load matters on such a node. A split would raise that load, because more shards mean smaller, less

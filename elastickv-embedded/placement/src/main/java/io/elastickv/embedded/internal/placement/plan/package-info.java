@@ -34,7 +34,7 @@
  *       nodes.
  *   <li>Shards that are too large are split. Splits also even out the leaders' work. With only a few shards per node,
  *       leadership transfers may be too coarse to bring every node within 10 % of the mean load. The planner then
- *       splits a shard, but only if it has no other work and some other node is saturated.
+ *       splits a shard, but only if it has no other work and some other node is saturated or leads no shard.
  *   <li>The number of replicas per node is balanced, as far as that is possible without unbalancing the load.
  *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
  *       nodes for a long time.

@@ -45,7 +45,6 @@ final class SegmentFiles {
     private static final long SMALL_STEP_BYTES = 256 << 10;
 
     private static final int FRAMES_PER_STEP = 512;
-    private static final int MAX_OPEN_DELETED_FILES = 16;
 
     private final NodeLogOptions options;
     private final NodeFiles files;
@@ -266,7 +265,6 @@ final class SegmentFiles {
         if (freed.isEmpty()) {
             return;
         }
-        List<NodeFile> deleted = new ArrayList<>();
         try {
             for (Map.Entry<Long, Long> segment : freed.entrySet()) {
                 Path path = path(segment.getKey());
@@ -276,10 +274,15 @@ final class SegmentFiles {
                     Path spare = options.directory().resolve(LogFormat.spareName(segment.getKey()));
                     files.move(path, spare);
                     spares.add(spare);
-                } else {
-                    if (segment.getValue() > SMALL_STEP_BYTES && deleted.size() < MAX_OPEN_DELETED_FILES) {
-                        deleted.add(files.openForReading(path));
+                } else if (segment.getValue() > SMALL_STEP_BYTES) {
+                    NodeFile open = files.openForReading(path);
+                    try {
+                        files.delete(path);
+                    } finally {
+                        // The writer must hold no file while it opens the next one, in case descriptors are scarce.
+                        closer.accept(open);
                     }
+                } else {
                     files.delete(path);
                 }
             }
@@ -290,8 +293,6 @@ final class SegmentFiles {
             fsyncs++;
         } catch (IOException e) {
             throw new LogIoException(options.directory(), "freeing segments in", e);
-        } finally {
-            deleted.forEach(closer);
         }
         freed.clear();
         salts.keySet().removeIf(sequence -> sequence < newStart);

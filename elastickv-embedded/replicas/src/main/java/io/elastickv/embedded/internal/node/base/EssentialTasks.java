@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
  */
 final class EssentialTasks {
 
-    private final PeriodicTasks tasks = new PeriodicTasks(() -> false, () -> 1);
+    private final PeriodicTasks tasks = new PeriodicTasks(() -> false);
     private final AtomicBoolean running = new AtomicBoolean();
 
     /** The conditions that have held since they were passed to {@link #runWhile}. */

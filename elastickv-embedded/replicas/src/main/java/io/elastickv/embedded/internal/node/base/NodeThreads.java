@@ -45,7 +45,7 @@ public final class NodeThreads implements AutoCloseable {
     /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
     public NodeThreads(Environment environment, String node, BooleanSupplier idle) {
         this.environment = environment;
-        this.periodic = new PeriodicTasks(idle, slowdown::factor);
+        this.periodic = new PeriodicTasks(idle);
         this.control = environment.newTimer(name(node, "control"));
         this.readers = pool(node, "reader", 2);
         // One thread for checkpoints, which are written one at a time, and one for snapshots from other nodes.
@@ -169,8 +169,7 @@ public final class NodeThreads implements AutoCloseable {
 
     /**
      * Like {@link #every}, but runs the task at most once a second while the node is idle, and every two seconds after
-     * ten idle seconds. The task also runs less often while the node has a {@link #slowdown}. Intended for tasks that
-     * iterate over all replicas.
+     * ten idle seconds. Intended for tasks that iterate over all replicas.
      */
     public void everyUnlessIdle(long millis, Runnable task) {
         periodic.add(millis, true, guarded(task));
@@ -190,7 +189,7 @@ public final class NodeThreads implements AutoCloseable {
      * @param slowerWhenIdle whether the task slows down as with {@link #everyUnlessIdle(long, Runnable)}
      */
     public void everyEvenIfBlocked(long millis, boolean slowerWhenIdle, Runnable task) {
-        periodic.addEssential(millis, slowerWhenIdle, essential.add(millis, guarded(task)));
+        periodic.add(millis, slowerWhenIdle, essential.add(millis, guarded(task)));
     }
 
     /**

@@ -8,8 +8,7 @@ import org.junit.jupiter.api.Test;
 class PeriodicTasksTest {
 
     private boolean idle;
-    private double slowdown = 1;
-    private final PeriodicTasks tasks = new PeriodicTasks(() -> idle, () -> slowdown);
+    private final PeriodicTasks tasks = new PeriodicTasks(() -> idle);
     private final int[] runs = new int[3];
 
     private int[] runsInTenSeconds() {
@@ -30,18 +29,6 @@ class PeriodicTasksTest {
         assertThat(runsInTenSeconds()).containsExactly(100, 5, 2);
         idle = false;
         assertThat(runsInTenSeconds()).containsExactly(100, 50, 2);
-    }
-
-    @Test
-    void aSlowNodeRunsOnlyItsEssentialTasksAtTheFullRate() {
-        tasks.add(100, false, () -> runs[0]++);
-        tasks.add(100, true, () -> runs[1]++);
-        tasks.addEssential(100, true, () -> runs[2]++);
-
-        slowdown = 2;
-        assertThat(runsInTenSeconds()).containsExactly(100, 20, 100);
-        slowdown = 10;
-        assertThat(runsInTenSeconds()).containsExactly(100, 10, 100);
     }
 
     @Test
