@@ -128,7 +128,7 @@ public final class EventLoop implements Executor, AutoCloseable {
     private final WaitClock waits;
 
     private final LoopDelays delays = new LoopDelays();
-    final Slowdown slowdown;
+    private final Slowdown slowdown;
     private final Slowdown.Meter lateness;
 
     /**
@@ -512,6 +512,11 @@ public final class EventLoop implements Executor, AutoCloseable {
      */
     public long waitedNanos() {
         return waits.totalNanos();
+    }
+
+    /** Returns how slowly the event loops of this node react. May be called from any thread. */
+    public Slowdown slowdown() {
+        return slowdown;
     }
 
     public LoopDelays delays() {

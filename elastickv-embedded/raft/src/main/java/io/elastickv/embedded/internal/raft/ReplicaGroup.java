@@ -428,7 +428,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     @Override
     public void tick(long nowNanos) {
         guarded(() -> {
-            core.stretchTimeouts(loop.slowdown.factor(), loop.slowdown.highestFactor());
+            core.stretchTimeouts(loop.slowdown().factor(), loop.slowdown().highestFactor());
             core.tick(nowNanos, clock.millis(loop.nowMillis(), nowNanos));
             if (checkpoints.retryDue(nowNanos)) {
                 core.snapshotFailed();

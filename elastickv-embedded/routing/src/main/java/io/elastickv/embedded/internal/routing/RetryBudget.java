@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.common.Slowdown;
 import java.time.Duration;
 
 /**
@@ -17,9 +18,11 @@ final class RetryBudget {
     private static final long OUTAGE_NANOS = 250_000_000L;
 
     private final OncePerInterval probes = new OncePerInterval(Duration.ofMillis(50));
+    private final Slowdown slowdown;
     private long servedNanos;
 
-    RetryBudget(long nowNanos) {
+    RetryBudget(long nowNanos, Slowdown slowdown) {
+        this.slowdown = slowdown;
         this.servedNanos = nowNanos;
     }
 
@@ -34,7 +37,8 @@ final class RetryBudget {
                 || !operation.isNewWork()
                 || (operation instanceof ShardOperation.Read read && read.query.execution() == Execution.LOCK_TABLE)
                 || operations <= FEW_OPERATIONS
-                || nowNanos - servedNanos < OUTAGE_NANOS
+                // A slow event loop sees the answers of a healthy shard only at long intervals.
+                || nowNanos - servedNanos < slowdown.stretch(OUTAGE_NANOS)
                 || nowNanos - operation.startNanos < OUTAGE_NANOS
                 || probes.tryAcquire(nowNanos);
     }

@@ -88,8 +88,8 @@ public final class ShardClient implements EventLoop.Ticker {
         this.probe = new WaitProbe(self, this, rpc, routes.slowCalls());
         this.pending = new PendingOperations(loop, this, probe::overdue);
         this.window = new SendWindow(loop, admission, this::attempt);
-        this.readRetries = new RetryBudget(loop.nowNanos());
-        this.writeRetries = new RetryBudget(loop.nowNanos());
+        this.readRetries = new RetryBudget(loop.nowNanos(), loop.slowdown());
+        this.writeRetries = new RetryBudget(loop.nowNanos(), loop.slowdown());
         this.increments = new Increments(this, admission);
         this.session = new ClientSession(self, route, loop, this);
     }

@@ -134,6 +134,11 @@ final class ElectionState {
         return timerStartNanos + (shortened ? timeoutNanos : (long) (stretch * (double) timeoutNanos));
     }
 
+    /** Returns by how much {@link #stretchTimer} has lengthened the shortest election timeout. */
+    long stretchNanos() {
+        return (long) ((stretch - 1) * (double) config.electionTimeoutNanos());
+    }
+
     /** See {@link RaftCore#stretchTimeouts}. */
     void stretchTimer(double factor) {
         stretch = factor;

@@ -204,8 +204,10 @@ public final class RaftCore {
             // are still queued, so extend the timers. Extend the timers only once until the next message arrives.
             // Otherwise the timers of a process that always runs late would never expire.
             pauseCompensated = true;
-            s.election.compensateForPause(late + 2 * heartbeat, nowNanos);
-            s.replication.compensateForPause(late + 2 * heartbeat, nowNanos);
+            if (late > s.election.stretchNanos() / 2) { // A stretched timer already allows for the usual pauses.
+                s.election.compensateForPause(late + 2 * heartbeat, nowNanos);
+                s.replication.compensateForPause(late + 2 * heartbeat, nowNanos);
+            }
             s.grants.compensateForPause();
         }
     }

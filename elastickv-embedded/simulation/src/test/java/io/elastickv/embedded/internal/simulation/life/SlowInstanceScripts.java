@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -138,18 +139,18 @@ interface SlowInstanceScripts {
         script(life -> {
             TimedFleet fleet = new TimedFleet(life, instances, instances, false, MeetingPlaceWait.WHEN_ALONE);
             fleet.timeout = Duration.ofMinutes(1);
+            // Without the planner's transfers, every new term is a needless election.
+            life.instances.get(0).tell(node -> node.admin().setAutomation(Automation.REPAIRS, fleet.timeout));
             long usualFrames = framesIn(life, 10 * SECOND);
             life.instances.subList(0, starved).forEach(one -> one.starve(life.between(1_100 * MILLI, 1_600 * MILLI)));
-            life.pass(30 * SECOND);
+            life.pass(40 * SECOND); // The shortage begins abruptly, which can cost a group its leader once.
 
             Map<Integer, Long> terms = fleet.terms();
             List<ClusterEvent> events = new ArrayList<>();
             life.instances.forEach(one -> one.node.cluster().subscribe(events::add));
             assertThat(framesIn(life, 30 * SECOND)).isLessThan(3 * usualFrames);
             assertThat(events).noneMatch(ClusterEvent.NodeUnreachable.class::isInstance);
-            // The planner may return a leadership to a slow instance, and a healthy instance then takes it back.
-            long elections = starved == instances ? 0 : 2;
-            fleet.terms().forEach((group, term) -> assertThat(term).isLessThanOrEqualTo(terms.get(group) + elections));
+            assertThat(fleet.terms()).isEqualTo(terms);
 
             // The usual timeouts return with the processor time.
             life.instances.forEach(one -> one.throttle(0));
