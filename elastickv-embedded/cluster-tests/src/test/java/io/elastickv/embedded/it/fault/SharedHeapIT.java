@@ -142,9 +142,13 @@ class SharedHeapIT {
         write(pages, 0, 25);
         NearCache<Long, Bytes> near =
                 pages.nearCache(NearCacheOptions.defaults().withMaxBytes(64 << 20));
-        for (long key = 0; key < 25 * VALUES_PER_MIB; key++) {
-            near.get(key);
-        }
+        // A near cache keeps nothing until its watch is in place.
+        await().atMost(Duration.ofMinutes(1)).until(() -> {
+            for (long key = 0; key < 25 * VALUES_PER_MIB; key++) {
+                near.get(key);
+            }
+            return near.statistics().bytes() > 20 << 20;
+        });
         long cached = near.statistics().bytes();
 
         assertThatThrownBy(() -> write(pages, 25, 130)).isInstanceOf(OverloadedException.class);
