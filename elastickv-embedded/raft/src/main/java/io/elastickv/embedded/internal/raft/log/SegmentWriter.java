@@ -28,7 +28,6 @@ final class SegmentWriter {
     /** The size of a segment's last frame, which records that another segment follows. */
     private static final int CONTINUED_BYTES = LogFormat.FRAME_HEADER_BYTES + LogFormat.RECORD_HEADER_BYTES;
 
-    private final NodeLogOptions options;
     private final SegmentFiles files;
     private final boolean fsync;
     private final FrameEncoder encoder;
@@ -58,7 +57,6 @@ final class SegmentWriter {
      * writer takes ownership of the file and eventually closes it.
      */
     SegmentWriter(NodeLogOptions options, SegmentFiles files, SegmentFiles.OpenSegment segment, long end) {
-        this.options = options;
         this.files = files;
         path = segment.path();
         file = segment.file();
