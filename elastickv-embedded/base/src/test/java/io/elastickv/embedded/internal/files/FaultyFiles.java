@@ -51,6 +51,7 @@ public final class FaultyFiles implements NodeFiles {
 
     private Map<Path, Inode> names = new LinkedHashMap<>();
     private final Set<NodeFile> open = ConcurrentHashMap.newKeySet();
+    private final Set<String> closers = ConcurrentHashMap.newKeySet();
     private Map<Path, Inode> durableNames = new LinkedHashMap<>();
 
     /** The number of modifying operations so far: create, write, force and delete. */
@@ -110,6 +111,11 @@ public final class FaultyFiles implements NodeFiles {
 
     public synchronized int operations() {
         return operations;
+    }
+
+    /** Returns the names of the threads that have closed a file. */
+    public Set<String> closers() {
+        return Set.copyOf(closers);
     }
 
     public int openFiles() {
@@ -396,6 +402,7 @@ public final class FaultyFiles implements NodeFiles {
 
         @Override
         public void close() {
+            closers.add(Thread.currentThread().getName());
             open.remove(this);
         }
     }

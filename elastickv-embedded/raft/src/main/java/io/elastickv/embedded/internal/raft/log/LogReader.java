@@ -174,9 +174,9 @@ final class LogReader {
         }));
     }
 
-    /** Closes a file on the reader thread, or at once if that thread has ended. */
+    /** Closes a file on the reader thread, or at once if there is none. A stepped log may never step its reads. */
     void closeLater(NodeFile file) {
-        if (!execute(() -> SegmentFiles.closeQuietly(file))) {
+        if (executor == null || !execute(() -> SegmentFiles.closeQuietly(file))) {
             SegmentFiles.closeQuietly(file);
         }
     }

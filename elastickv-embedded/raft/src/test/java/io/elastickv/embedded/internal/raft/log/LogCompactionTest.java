@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.files.FaultyFiles.Unsynced;
@@ -92,26 +93,48 @@ class LogCompactionTest {
     }
 
     @Test
-    void theWriterLeavesTheBlocksOfDeletedSegmentsToTheReader() {
+    void theWriterLeavesTheBlocksOfDeletedSegmentsToTheReaderThread() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
-        try (NodeLog log = NodeLog.open(options(files).withSegmentBytes(1 << 20).withMaxSpareSegments(0))) {
+        try (NodeLog log = NodeLog.open(largeSegments(files))) {
             for (long i = 1; i <= 5; i++) {
-                write(
-                        log,
-                        model,
-                        new Model.Step().entry(1, i, 1, new byte[600 << 10]).commit(1, i));
+                Completions.submit(log, model, largeEntry(i)).awaitDurable();
             }
-            int open = files.openFiles();
+
+            Completions.submit(log, model, new Model.Step().base(1, 5, 1));
+
+            await().until(() -> names(files, ".wal").size() == 1 && files.openFiles() == 1);
+            assertThat(files.closers()).contains("elastickv-n1-log-reader");
+        }
+    }
+
+    @Test
+    void aSteppedLogReleasesDeletedSegmentsWithoutAStepOfItsReads() {
+        FaultyFiles files = new FaultyFiles();
+        Model model = new Model();
+        try (NodeLog log = NodeLog.open(largeSegments(files).withStepping())) {
+            for (long i = 1; i <= 5; i++) {
+                write(log, model, largeEntry(i));
+            }
 
             Completions.submit(log, model, new Model.Step().base(1, 5, 1));
             log.stepWrites();
-            assertThat(names(files, ".wal")).hasSize(1);
-            assertThat(files.openFiles()).isEqualTo(open + 4);
 
-            log.stepReads();
-            assertThat(files.openFiles()).isEqualTo(open);
+            assertThat(names(files, ".wal")).hasSize(1);
+            assertThat(files.openFiles()).isOne();
         }
+    }
+
+    private static NodeLogOptions largeSegments(FaultyFiles files) {
+        return NodeLogOptions.of(DIRECTORY, "n1")
+                .withFiles(files)
+                .withSegmentBytes(1 << 20)
+                .withMaxSpareSegments(0);
+    }
+
+    /** Returns an entry that takes more than half of a segment of {@link #largeSegments}. */
+    private static Model.Step largeEntry(long index) {
+        return new Model.Step().entry(1, index, 1, new byte[600 << 10]).commit(1, index);
     }
 
     @Test
