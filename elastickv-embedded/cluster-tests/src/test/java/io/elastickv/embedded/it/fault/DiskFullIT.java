@@ -156,7 +156,11 @@ final class DiskFullIT {
         try (LocalCluster cluster = start(40, 40, 40)) {
             int keys = fillWithData(cluster.store(0));
             assertThat(keys * VALUE_BYTES).as("the data on a disk of 40 MiB").isGreaterThan(12 << 20);
-            assertThat(cluster.node(0).cluster().status().problems()).anyMatch(problem -> problem.contains("full"));
+            // The leader may refuse a write before its status has reached the other nodes.
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(cluster.node(0).cluster().status().problems())
+                                    .anyMatch(problem -> problem.contains("full")));
 
             overwrite(cluster.store(1), 15);
             restartAll(cluster);
