@@ -12,10 +12,10 @@ import java.util.List;
 public final class Slowdown {
     public static final int MAX_FACTOR = 10;
 
-    /** A reply needs several iterations of two event loops. The usual timeouts allow for this delay per iteration. */
+    /** The mean delay of an event loop up to which the normal timeouts are long enough. */
     private static final double TOLERATED_NANOS = 60e6;
 
-    /** A delay counts as at most this long, or as {@link #MAX_RISE} times the mean. */
+    /** One delay counts as at most this time or {@link #MAX_RISE} times the mean, whichever is longer. */
     private static final double FIRST_DELAY_NANOS = 300e6;
 
     private static final double MAX_RISE = 3;

@@ -44,7 +44,7 @@ public final class Outbox {
     /** Counts the items that are too large for a frame. */
     private final HeapAccount large;
 
-    /** Learns of {@link #framedBytes} only when a frame is full, so that a small message needs no atomic update. */
+    /** Reports {@link #framedBytes} to the heap budget. Updated per frame, so that a small message stays cheap. */
     private final HeapAccount framed;
 
     /** The size of the items in frames. */

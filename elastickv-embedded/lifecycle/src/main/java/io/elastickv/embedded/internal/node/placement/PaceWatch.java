@@ -39,7 +39,7 @@ final class PaceWatch {
     private final Reports reports;
     private final Map<String, String> ownAttributes;
     private final Runnable notifyPeers;
-    /** A new driver needs seconds to learn the loads, so a moving hot spot must not chase the driver around. */
+    /** Limits how often the driver moves, because a new driver needs seconds to collect the load reports. */
     private final OncePerInterval driverMoves = new OncePerInterval(Duration.ofSeconds(30));
 
     private Slowness slowness = new Slowness();

@@ -10,7 +10,7 @@ import java.util.Comparator;
  * explanations appear among the plan's skipped actions, and in the status.
  */
 final class HotSpotAdvice extends PlanRule {
-    /** The share of a shard's load from which a slot is a hot spot, and of a slot's load from which a key is one. */
+    /** A shard dominates its node above this share of the load. The same holds for a slot and for a key. */
     private static final double MOST = 0.5;
 
     HotSpotAdvice(PlanningPass planning) {
@@ -22,7 +22,7 @@ final class HotSpotAdvice extends PlanRule {
             int shard = s;
             int leader = shards.leader[shard];
             ShardLoad load = shards.load(shard);
-            // The shard must explain the saturation, which the application or another process may cause too.
+            // Report only the shard that causes most of a saturated node's load.
             if (leader != NodeTable.UNKNOWN
                     && planning.shortage.isSaturated(leader)
                     && shards.costOn(shard, leader) > MOST * nodes.load[leader]

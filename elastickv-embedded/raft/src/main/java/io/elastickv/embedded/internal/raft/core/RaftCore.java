@@ -217,7 +217,7 @@ public final class RaftCore {
      * this member never delays another member's election.
      *
      * @param own multiplies the wait for a leader, for a successor and for the confirmation of a read
-     * @param highest multiplies the time for which a leader stays in office without answers from a majority
+     * @param highest multiplies the time for which a leader keeps its role without answers from a majority
      */
     public void stretchTimeouts(double own, double highest) {
         s.election.stretchTimer(own);

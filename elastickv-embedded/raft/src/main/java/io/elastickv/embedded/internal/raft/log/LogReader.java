@@ -174,7 +174,10 @@ final class LogReader {
         }));
     }
 
-    /** Closes a file on the reader thread, or at once if there is none. A stepped log may never step its reads. */
+    /**
+     * Closes a file on the reader thread. A log without threads closes the file at once, because the owner of such a
+     * log may never run the queued reads.
+     */
     void closeLater(NodeFile file) {
         if (executor == null || !execute(() -> SegmentFiles.closeQuietly(file))) {
             SegmentFiles.closeQuietly(file);

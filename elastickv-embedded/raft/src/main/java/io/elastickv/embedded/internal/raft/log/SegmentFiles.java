@@ -255,7 +255,7 @@ final class SegmentFiles {
     /**
      * Frees the segments before {@code newStart}. The log must already record durably that they are not needed.
      *
-     * @param closer closes a deleted file. The file system releases the file's blocks only then, which is slow.
+     * @param closer closes a deleted file. Closing is slow, because the file system then releases the blocks.
      */
     void release(long newStart, Consumer<NodeFile> closer) {
         // This field must be updated before the files change, so that LogReader can detect that a file was reused
