@@ -18,7 +18,7 @@ final class InterleavedClasses {
                     + "|GivenLeases|HeldLeases|HeldGrants|LeaseKeeper|ReadLease|ReplicaGroup"
                     + "|Leased\\w+|KeyLeases?|ShardEndpoint|LeaseReader|QueryRunner"
                     + "|ShardStateMachine|AppliedState|QueryExecutor|Intents|IntentsBySlot"
-                    + "|TrackedStore|MemoryStore|SlotTable|SlotLock|HeapBucket)(\\$.*)?");
+                    + "|TrackedStore|MemoryStore|SlotTable|SlotLock|HeapBucket|GroupCounts)(\\$.*)?");
 
     /** Lincheck asks again at almost every step. */
     private static final Map<String, Boolean> ANSWERS = Collections.synchronizedMap(new HashMap<>());

@@ -1,11 +1,13 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jetbrains.kotlinx.lincheck.Actor;
 import org.jetbrains.kotlinx.lincheck.execution.ExecutionResult;
 import org.jetbrains.kotlinx.lincheck.execution.ExecutionScenario;
 import org.jetbrains.kotlinx.lincheck.util.ExceptionResult;
+import org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.verifier.Verifier;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -26,6 +28,11 @@ record Race(String writer, String reader, String afterwards) {
     static void explore(Class<? extends LeaseRace> node, List<Race> races, int interleavings) {
         ModelCheckingOptions options = new ModelCheckingOptions();
         races.forEach(race -> options.addCustomScenario(race.scenario(node)));
+        // A new account forgets the accounts that the garbage collector has found, so that step is not repeatable.
+        // Lincheck ignores only calls from InterleavedClasses.
+        options.addGuarantee(ManagedStrategyGuaranteeKt.forClasses(StoredBytes.class.getName())
+                .allMethods()
+                .ignore());
         options.iterations(0)
                 .invocationsPerIteration(interleavings)
                 .invocationTimeout$lincheck(TIMEOUT_MILLIS)
