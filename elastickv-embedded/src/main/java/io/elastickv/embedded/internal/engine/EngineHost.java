@@ -21,7 +21,7 @@ public interface EngineHost {
     boolean isFull();
 
     /** Records the status of another node. Only the clocks of members count toward the cluster's time. */
-    void peerReported(String node, boolean member, long clockMillis, boolean full);
+    void peerReported(String node, boolean member, long clockMillis, boolean full, Map<String, String> attributes);
 
     /** Forgets the status of a node that is no longer connected. */
     void peerLost(String node);

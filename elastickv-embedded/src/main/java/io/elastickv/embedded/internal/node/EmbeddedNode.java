@@ -277,8 +277,9 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
             directory.onDescriptorShortage(() -> threads.runEssentialTasksWhile(directory::isWaitingForDescriptor));
             directory.waitForDescriptors(true);
             router.fullNodes().watchDescriptors(name(), directory::isWaitingForDescriptor);
-            storage.begin(backups::isReserved, this::failNode, full -> {
-                router.fullNodes().set(name(), full);
+            storage.begin(backups::isReserved, this::failNode, guard -> {
+                router.fullNodes().set(name(), guard.isFull());
+                router.writeLimits().announce(name(), gossip.attributes(), guard.writeLimitMebibytes());
                 broadcastStatus();
             });
         }
@@ -378,6 +379,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         } else {
             clock.lost(peer);
             router.fullNodes().set(peer, false);
+            router.writeLimits().learn(peer, Map.of());
             leaders.peerLost(peer);
             events.fire(new ClusterEvent.NodeUnreachable(peer));
         }

@@ -217,12 +217,12 @@ public final class NodeStorage implements AutoCloseable {
      *
      * @param excluded selects the groups that must not start a checkpoint, because an export needs their state
      * @param lost receives the reason if this node loses ownership of its data directory
-     * @param full receives true when memory becomes full, and false when memory is available again
+     * @param roomChanged receives the guard when the node becomes full, has room again, or has a new write limit
      */
-    void begin(IntPredicate excluded, Consumer<String> lost, Consumer<Boolean> full) {
+    void begin(IntPredicate excluded, Consumer<String> lost, Consumer<MemoryGuard> roomChanged) {
         threads.everyEvenIfBlocked(MEMORY_MILLIS, true, () -> {
             if (memory.poll()) {
-                full.accept(memory.isFull());
+                roomChanged.accept(memory);
             }
         });
         checkpoints.excludeWhile(excluded);

@@ -138,7 +138,7 @@ final class Roster implements EngineRoster {
         }
 
         statuses.put(from, new Received(status, now));
-        host.peerReported(from, members.isVoter(from), status.clockMillis(), status.full());
+        host.peerReported(from, members.isVoter(from), status.clockMillis(), status.full(), status.attributes());
         if (before == null) {
             host.fire(new ClusterEvent.NodeReachable(from));
         }

@@ -2,7 +2,6 @@ package io.elastickv.embedded.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
@@ -11,6 +10,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TmpfsMounts;
+import io.elastickv.embedded.internal.routing.WriteLimits;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -172,16 +172,21 @@ final class DiskFullIT {
     }
 
     @Test
-    void aValueThatExceedsTheRoomOfTheFollowersLogsBlocksNoDelete() {
+    void aValueThatExceedsTheRoomOfTheFollowersIsRefused() {
         try (LocalCluster cluster = start(200, 28, 28)) {
             cluster.node(0).cluster().shards().forEach(shard -> cluster.transferLeadership(shard.id(), 0));
             KeyValueStore store = cluster.store(0);
             overwrite(store, 10);
 
-            // The followers cannot hold both the entry and its checkpoint, so the put itself may time out.
-            Throwable outcome = catchThrowable(
-                    () -> store.withTimeout(Duration.ofSeconds(8)).put(key(KEYS), Bytes.copyOf(new byte[15 << 20])));
-            assertThat(outcome == null || outcome instanceof ElastickvException).isTrue();
+            await().atMost(PATIENCE)
+                    .until(() -> cluster.node(0).cluster().nodes().stream()
+                            .anyMatch(node -> node.attributes().containsKey(WriteLimits.ATTRIBUTE)));
+
+            assertThatThrownBy(() -> store.put(key(KEYS), Bytes.copyOf(new byte[15 << 20])))
+                    .isInstanceOf(OverloadedException.class)
+                    .hasMessageContainingAll("disk", "only has room for writes below");
+            store.put(key(KEYS), Bytes.copyOf(new byte[5 << 20]));
+
             store.delete(key(KEYS));
 
             assertThat(store.get(key(KEYS))).isEmpty();

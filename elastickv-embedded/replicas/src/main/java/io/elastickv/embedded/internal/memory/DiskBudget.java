@@ -50,6 +50,11 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
         return usableBytes() - slackBytes() + 2 * leastLogBytes() + (wasFull ? leastLogBytes() / 4 : 0);
     }
 
+    /** Returns the size of the largest write that fits into the log, the data and the next checkpoint. */
+    public long largestWriteBytes() {
+        return Math.max(leastLogBytes(), slackBytes() / 3);
+    }
+
     /** Returns whether writes that add data must be refused. */
     public boolean isFull(boolean wasFull) {
         return usableBytes() < neededBytes(wasFull);

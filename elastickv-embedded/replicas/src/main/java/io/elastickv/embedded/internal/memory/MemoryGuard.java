@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.memory;
 
 import io.elastickv.api.MemoryInfo;
+import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
@@ -89,6 +90,8 @@ public final class MemoryGuard {
     private volatile boolean full;
 
     private volatile @Nullable String diskShortage;
+    private volatile int writeLimitMebibytes;
+    private int polledWriteLimit;
 
     /** The estimated amount of stored data at which the node becomes full. */
     private volatile long capacityBytes = Long.MAX_VALUE;
@@ -222,6 +225,16 @@ public final class MemoryGuard {
         }
     }
 
+    /** Records the size of the largest write that fits on the disk. */
+    public void limitWrites(long bytes) {
+        writeLimitMebibytes = bytes > CommandLimits.MAX_COMMAND_BYTES ? 0 : (int) (bytes >> 20);
+    }
+
+    /** Returns the size from which writes do not fit on the disk, or 0 if all writes fit. */
+    public int writeLimitMebibytes() {
+        return writeLimitMebibytes;
+    }
+
     /** Returns the current memory use. Any thread may call this. */
     public MemoryInfo usage() {
         if (disk != null) {
@@ -292,14 +305,19 @@ public final class MemoryGuard {
         return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }
 
-    /** Checks the memory usage, and returns whether {@link #isFull} has changed. Call it several times per second. */
+    /**
+     * Checks the memory usage, and returns whether {@link #isFull} or {@link #writeLimitMebibytes} has changed. Call it
+     * several times per second.
+     */
     public boolean poll() {
+        int limitBefore = polledWriteLimit;
+        polledWriteLimit = writeLimitMebibytes;
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
         capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);
         reached = reached != null ? reached : diskShortage;
         if ((reached != null) == full) {
-            return false;
+            return polledWriteLimit != limitBefore;
         }
         full = reached != null;
         if (full) {

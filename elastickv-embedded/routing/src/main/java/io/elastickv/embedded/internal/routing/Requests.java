@@ -191,13 +191,16 @@ public final class Requests {
     private void writeOnce(
             int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         FullNodes fullNodes = router.fullNodes();
-        OverloadedException shortage = evenIfFull ? null : fullNodes.descriptorRefusal(command);
+        ShardRoute shard = openTable().ofSlot(slot);
+        OverloadedException shortage = router.writeLimits().refusal(shard, command);
+        if (shortage == null && !evenIfFull) {
+            shortage = fullNodes.descriptorRefusal(command);
+        }
         if (shortage != null) {
             completion.failure(shortage);
             return;
         }
-        OverloadedException refusal =
-                evenIfFull ? null : fullNodes.refusal(openTable().ofSlot(slot), command);
+        OverloadedException refusal = evenIfFull ? null : fullNodes.refusal(shard, command);
         if (refusal == null) {
             send(slot, command, bytes, deadlineNanos, completion);
             return;

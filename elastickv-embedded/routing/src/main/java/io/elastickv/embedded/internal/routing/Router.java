@@ -57,6 +57,7 @@ public final class Router implements Routes {
     private final LongUnaryOperator jitter;
     private final Scheduler scheduler;
     private final FullNodes fullNodes = new FullNodes();
+    private final WriteLimits writeLimits = new WriteLimits();
     private final FenceDeadlines fenceDeadlines = new FenceDeadlines();
     private final ServiceGate gate = new ServiceGate();
     private final LeasedReads leasedReads = new LeasedReads(this);
@@ -537,6 +538,10 @@ public final class Router implements Routes {
 
     public FullNodes fullNodes() {
         return fullNodes;
+    }
+
+    public WriteLimits writeLimits() {
+        return writeLimits;
     }
 
     public OutageDetector outages() {

@@ -91,9 +91,9 @@ final class GroupStorage implements AutoCloseable {
      *
      * @param exporting tests whether a backup is currently reading the state of a Raft group. While a backup is
      *     reading, the group must not write a checkpoint.
-     * @param fullnessChanged runs after this node has become full, or has room again
+     * @param roster tells the other nodes when this node becomes full, has room again, or has a new write limit
      */
-    void begin(IntPredicate exporting, Router router, Runnable fullnessChanged) {
+    void begin(IntPredicate exporting, Router router, EngineRoster roster) {
         FullNodes fullNodes = router.fullNodes();
         shard.fitTo(directory, memory);
         // The event loop of this engine never syncs the log.
@@ -102,7 +102,8 @@ final class GroupStorage implements AutoCloseable {
         threads.everyEvenIfBlocked(POLL_MILLIS, false, () -> {
             if (memory.poll()) {
                 fullNodes.set(config.name(), memory.isFull());
-                fullnessChanged.run();
+                router.writeLimits().announce(config.name(), roster.attributes(), memory.writeLimitMebibytes());
+                roster.broadcast();
             }
         });
         StorageUpkeep upkeep = new StorageUpkeep(

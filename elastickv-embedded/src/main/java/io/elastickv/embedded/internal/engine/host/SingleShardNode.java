@@ -123,7 +123,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             engine.connect(null);
         } else {
             storage.connect(engine, this::failSoon);
-            storage.begin(services.backups()::isReserved, router, roster::broadcast);
+            storage.begin(services.backups()::isReserved, router, roster);
             services.limitHistories(storage.memory);
         }
         services.begin(lifecycle::isOpen);
@@ -312,8 +312,10 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         }
 
         @Override
-        public void peerReported(String node, boolean member, long clockMillis, boolean full) {
+        public void peerReported(
+                String node, boolean member, long clockMillis, boolean full, Map<String, String> attributes) {
             router.fullNodes().set(node, full);
+            router.writeLimits().learn(node, attributes);
             if (member) {
                 clock.recordTime(node, clockMillis);
             } else {
@@ -325,6 +327,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         public void peerLost(String node) {
             clock.lost(node);
             router.fullNodes().set(node, false);
+            router.writeLimits().learn(node, Map.of());
         }
 
         @Override

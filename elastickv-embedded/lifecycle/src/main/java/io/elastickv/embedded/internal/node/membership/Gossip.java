@@ -251,6 +251,7 @@ public final class Gossip {
                     .ifPresent(events::fire);
         }
         router.fullNodes().set(from, status.full() && peers.isUp(from));
+        router.writeLimits().learn(from, peers.isUp(from) ? status.attributes() : Map.of());
         if (!status.storageless() && status.clockMillis() != NodeStatus.NO_CLOCK) {
             clock.recordTime(from, status.clockMillis());
         }

@@ -93,6 +93,7 @@ final class DiskKeeper {
         stuck = writing ? stuck : budget.cannotShortenLog();
         measuredFull = stuck || budget.isFull(full);
         full = measuredFull == before ? measuredFull : full;
+        guard.limitWrites(budget.largestWriteBytes());
         guard.diskMeasured(new DiskSpace(space.totalBytes(), budget.freeBytes()), full ? describe(budget) : null);
         return budget;
     }
