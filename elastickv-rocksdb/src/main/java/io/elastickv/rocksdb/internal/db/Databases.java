@@ -46,6 +46,7 @@ public final class Databases implements AutoCloseable {
 
     public final DiskFormat format = new DiskFormat();
     public final RowCache rows;
+    public final SlotDigests digests;
     final Tuning tuning;
     final WriteBuffers buffers;
     private final Path directory;
@@ -75,6 +76,7 @@ public final class Databases implements AutoCloseable {
         workers = new Workers(node);
         long rowBytes = RowCache.shareOf(memoryBytes);
         rows = RowCache.shared(rowBytes);
+        digests = new SlotDigests(SlotDigests.shareOf(memoryBytes));
         tuning = new Tuning(memoryBytes - rowBytes, space());
         NativeThreads.acquire();
         buffers = new WriteBuffers(Math.min(memoryBytes / 2, space().scale(WriteBuffers.MAX_BYTES)), open);

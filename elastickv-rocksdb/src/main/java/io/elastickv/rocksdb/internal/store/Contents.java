@@ -240,6 +240,7 @@ final class Contents {
     SlotState replace(SlotState slot) {
         SlotState old = slots.set(slot.number - first, slot);
         old.changes.incrementAndGet();
+        old.dropDigest();
         totals.add(old.counts, -1);
         totals.add(slot.counts, 1);
         setCounted(counted);

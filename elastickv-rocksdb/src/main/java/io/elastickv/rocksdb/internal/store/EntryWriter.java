@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.rocksdb.internal.db.Changes;
 import io.elastickv.rocksdb.internal.db.Databases;
 import io.elastickv.rocksdb.internal.db.RowCache;
+import io.elastickv.rocksdb.internal.db.SlotDigest;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -46,11 +47,12 @@ final class EntryWriter {
     }
 
     /**
-     * Stores an entry, or removes the key if {@code entry} is null. Returns the old entry, or null if there was none.
+     * Stores an entry, or removes the key if {@code entry} is null. Returns the old entry, which may lack its version,
+     * or null if there was none.
      */
     @Nullable
     EntryInfo set(SlotState slot, byte[] key, @Nullable StoredValue entry) {
-        EntryInfo old = new SlotRows(contents, slot, false).describe(key);
+        EntryInfo old = oldEntry(slot, key);
         EntryInfo info = EntryInfo.of(entry);
         if (old == null && info == null) {
             return null;
@@ -83,6 +85,11 @@ final class EntryWriter {
             addHashRows(slot, slot.counts.keys >= 2 * MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES);
         }
         return old;
+    }
+
+    private @Nullable EntryInfo oldEntry(SlotState slot, byte[] key) {
+        EntryInfo known = slot.digest == null ? SlotDigest.UNKNOWN : slot.digest.find(key);
+        return SlotDigest.UNKNOWN.equals(known) ? new SlotRows(contents, slot, false).describe(key) : known;
     }
 
     /** Changes the expiry time of an entry, if the entry exists. */
@@ -177,6 +184,12 @@ final class EntryWriter {
     }
 
     private void count(SlotState slot, byte[] key, @Nullable EntryInfo old, @Nullable EntryInfo info) {
+        if (slot.counts.keys == 0 && !slot.hasDigest()) {
+            slot.digest = contents.node.digests.create();
+        }
+        if (slot.digest != null) {
+            slot.digest.set(key, info);
+        }
         Counts removed = new Counts();
         if (old != null) {
             removed.add(key, old, 1);
@@ -233,6 +246,7 @@ final class EntryWriter {
         slot.residentKeys(keys, false, Integer.MAX_VALUE).forEach(key -> contents.setResident(slot, key, null));
         slot.forgetTallies(keys::overlaps);
         slot.generation = RowCache.newGeneration();
+        slot.dropDigest();
     }
 
     /** Removes all entries. */

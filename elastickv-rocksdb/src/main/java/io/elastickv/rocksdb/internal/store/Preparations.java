@@ -1,12 +1,14 @@
 package io.elastickv.rocksdb.internal.store;
 
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.rocksdb.internal.db.Changes;
 import io.elastickv.rocksdb.internal.db.Database;
 import io.elastickv.rocksdb.internal.db.Flushes;
+import io.elastickv.rocksdb.internal.db.SlotDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Does the slow parts of a store's next commands in advance. */
 final class Preparations implements DiskAccess {
+    private static final int MAX_DIGEST_KEYS = 2_000;
+    private static final int MAX_MISSES_BETWEEN_SCANS = 256;
+
     /** A copy of the database for the new store of a split, and the writes that the copy may lack. */
     private record Copy(Database database, List<Changes> missed) {}
 
@@ -67,6 +72,56 @@ final class Preparations implements DiskAccess {
             view.prepareRemoval(tally);
             return tally;
         });
+    }
+
+    @Override
+    public void prepareWrite(int slot, byte[] key) {
+        if (!contents.locked(() -> contents.slot(slot).hasDigest()) && !buildDigest(slot)) {
+            contents.<@Nullable EntryInfo>readRow(slot, view -> view.describe(key));
+        }
+    }
+
+    /** Reads the digest of a slot if that is likely to pay off, and returns whether the slot now has a digest. */
+    private boolean buildDigest(int number) {
+        if (CachedReads.areRequired() || !contents.locked(() -> countMiss(contents.slot(number)))) {
+            return false;
+        }
+        SlotDigest digest = contents.node.digests.create();
+        if (digest == null) {
+            return false;
+        }
+        boolean installed = false;
+        try {
+            installed = contents.read(number, view -> {
+                byte[][] lastKey = {Rows.NOTHING};
+                view.walk(Rows.INFO, KeyInterval.ALL, false, (row, cursor) -> {
+                    byte[] key = Rows.INFO.keyOf(row);
+                    digest.append(lastKey[0], key, Rows.decodeInfo(cursor.value()));
+                    lastKey[0] = key;
+                    return !digest.isDropped();
+                });
+                return contents.locked(() -> view.isCurrent() && install(contents.slot(number), digest));
+            });
+        } finally {
+            if (!installed) {
+                digest.drop();
+            }
+        }
+        return installed;
+    }
+
+    /** A scan costs several reads, and is in vain if the slot changes meanwhile, so the attempts become rarer. */
+    private static boolean countMiss(SlotState slot) {
+        int misses = ++slot.digestMisses;
+        return slot.counts.keys <= MAX_DIGEST_KEYS
+                && misses > 1
+                && (Integer.bitCount(misses) == 1 || misses % MAX_MISSES_BETWEEN_SCANS == 0);
+    }
+
+    private static boolean install(SlotState slot, SlotDigest digest) {
+        slot.dropDigest();
+        slot.digest = digest;
+        return slot.hasDigest();
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
 import io.elastickv.rocksdb.internal.db.RowCache;
+import io.elastickv.rocksdb.internal.db.SlotDigest;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
@@ -74,6 +75,13 @@ final class SlotState {
     /** Identifies the slot's rows in the row cache. */
     long generation = RowCache.newGeneration();
 
+    /** Null unless a digest has been complete. The digest may have been dropped since. */
+    @Nullable
+    SlotDigest digest;
+
+    /** How often a write had to wait for the disk because the slot had no digest. */
+    int digestMisses;
+
     /** The ranges that are about to be deleted, and that have not changed since they were counted. */
     List<RangeTally> tallies = List.of();
 
@@ -125,6 +133,17 @@ final class SlotState {
 
     private static long heapBytes(byte[] key, @Nullable StoredValue entry) {
         return entry == null ? 0 : (long) RESIDENT_OVERHEAD_BYTES + key.length + entry.value().length;
+    }
+
+    boolean hasDigest() {
+        return digest != null && !digest.isDropped();
+    }
+
+    void dropDigest() {
+        if (digest != null) {
+            digest.drop();
+            digest = null;
+        }
     }
 
     void forgetTallies(Predicate<KeyInterval> changed) {

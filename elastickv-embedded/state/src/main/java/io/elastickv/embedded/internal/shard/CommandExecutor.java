@@ -394,7 +394,7 @@ final class CommandExecutor {
         return bytes;
     }
 
-    private static boolean returns(Command.Step step) {
+    static boolean returns(Command.Step step) {
         return step instanceof Command.Get
                 || step instanceof IncrementOrCreate
                 || (step instanceof Put put && put.returnPrevious())

@@ -3,10 +3,13 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.KeyUse;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.command.TransactionPhase;
+import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.SlotNumber;
 import io.elastickv.embedded.internal.command.field.TransactionId;
@@ -55,7 +58,10 @@ final class ExpectedReads implements KeyUse.Lookups {
         KeyUse use = command.keyUse();
         for (Command.AtomicBatch batch : use.batches()) {
             batch.requirements().forEach(this::addRequirement);
-            batch.steps().forEach(this::addStep);
+            boolean plain = command.phase() == TransactionPhase.NONE
+                    && !(command instanceof DeleteUnchanged)
+                    && batch.steps().stream().noneMatch(CommandExecutor::returns);
+            batch.steps().forEach(step -> addStep(step, plain));
         }
         use.lookups().accept(this);
         if (use.range() != null || use.pages() != null) {
@@ -131,12 +137,12 @@ final class ExpectedReads implements KeyUse.Lookups {
     }
 
     private void addWrites(List<byte[]> keys) {
-        keys.forEach(key -> addWrite(key, false));
+        keys.forEach(key -> addWrite(key, false, false));
     }
 
     private void addIntent(@Nullable Intent intent) {
         if (intent != null) {
-            intent.batch().steps().forEach(this::addStep);
+            intent.batch().steps().forEach(step -> addStep(step, false));
         }
     }
 
@@ -156,18 +162,23 @@ final class ExpectedReads implements KeyUse.Lookups {
                         reads.add(() -> disk.prepareRemoval(range.slot(), new KeyInterval(range.from(), range.to()))));
     }
 
-    private void addStep(Command.Step step) {
+    /** @param plain whether the step's command needs nothing of the old entry beyond what the step itself needs */
+    private void addStep(Command.Step step, boolean plain) {
         boolean withValue = true;
+        boolean unconditional = false;
         if (step instanceof Command.Put put) {
             withValue = put.returnPrevious() || put.condition() instanceof Precondition.ValueIs;
+            unconditional =
+                    put.condition() instanceof Precondition.Always && !(put.expiry() instanceof ExpiryChange.Keep);
         } else if (step instanceof Command.Delete delete) {
             withValue = delete.returnPrevious() || delete.condition() instanceof Precondition.ValueIs;
+            unconditional = delete.condition() instanceof Precondition.Always;
         } else if (step instanceof Command.Expire) {
             withValue = false;
             int slot = KeySlot.of(step.key());
             addForSlot(slot, () -> disk.prepareExpiry(slot, step.key()));
         }
-        addWrite(step.key(), withValue);
+        addWrite(step.key(), withValue, plain && unconditional);
     }
 
     private void addRequirement(Command.Requirement required) {
@@ -179,12 +190,17 @@ final class ExpectedReads implements KeyUse.Lookups {
         }
     }
 
-    private void addWrite(byte[] key, boolean withValue) {
+    /** @param blind whether the write ignores the old entry */
+    private void addWrite(byte[] key, boolean withValue, boolean blind) {
         int slot = KeySlot.of(key);
         if (!state.owned.contains(slot)) {
             return;
         }
-        addRead(key, withValue || state.system.feeds.needsPreviousValue(slot, key));
+        if (blind && state.system.feeds.isEmpty()) {
+            reads.add(() -> disk.prepareWrite(slot, key));
+        } else {
+            addRead(key, withValue || state.system.feeds.needsPreviousValue(slot, key));
+        }
         if (store.nextSlot(slot, MARKS) == slot && EvictionMarks.isMarkable(key)) {
             addRead(EvictionMarks.markOf(key), false);
         }

@@ -27,6 +27,12 @@ public interface DiskAccess {
     /** Reads what {@link ShardStore#removeRange} needs to know about an interval. Obeys {@link CachedReads}. */
     void prepareRemoval(int slot, KeyInterval interval);
 
+    /**
+     * Reads what {@link ShardStore#put} and {@link ShardStore#remove} need to know about a key, which is less than
+     * {@link ShardStore#describe} returns. Obeys {@link CachedReads}.
+     */
+    void prepareWrite(int slot, byte[] key);
+
     /** Reads what {@link ShardStore#setExpiry} needs to know about a key. Obeys {@link CachedReads}. */
     void prepareExpiry(int slot, byte[] key);
 

@@ -35,6 +35,7 @@ public final class SlowDisk implements DiskAccess {
     private enum Data {
         VALUE,
         INFO,
+        OLD_ENTRY,
         KEYS,
         EXPIRIES,
         EXPIRY_CHANGE,
@@ -52,7 +53,9 @@ public final class SlowDisk implements DiskAccess {
         boolean covers(Access other) {
             KeyInterval both = keys.intersect(other.keys);
             return slot == other.slot
-                    && (data == other.data || (data == Data.REMOVAL && other.data == Data.KEYS))
+                    && (data == other.data
+                            || (data == Data.REMOVAL && other.data == Data.KEYS)
+                            || (data == Data.INFO && other.data == Data.OLD_ENTRY))
                     && Arrays.equals(both.from(), other.keys.from())
                     && Arrays.equals(both.to(), other.keys.to());
         }
@@ -138,7 +141,8 @@ public final class SlowDisk implements DiskAccess {
     /** A write looks up the old entry, and leaves the new entry in the write buffer. */
     private void write(ShardStore store, int slot, KeyInterval key) {
         if (phase == Phase.APPLYING) {
-            access(store, Data.INFO, slot, key);
+            access(store, Data.OLD_ENTRY, slot, key);
+            loaded.add(new Access(Data.INFO, slot, key));
             loaded.add(new Access(Data.VALUE, slot, key));
         }
     }
@@ -232,6 +236,11 @@ public final class SlowDisk implements DiskAccess {
     public void prepareRemoval(int slot, KeyInterval interval) {
         access(new Access(Data.REMOVAL, slot, interval));
         access(new Access(Data.EXPIRIES, slot, KeyInterval.ALL));
+    }
+
+    @Override
+    public void prepareWrite(int slot, byte[] key) {
+        access(new Access(Data.OLD_ENTRY, slot, only(key)));
     }
 
     @Override
