@@ -71,6 +71,12 @@ final class RedisCommand implements Callable<Integer> {
     @Option(names = "--only-gets", description = "Measures only GET, with values of 100 bytes.")
     private boolean onlyGets;
 
+    @Option(
+            names = "--replicated",
+            description =
+                    "Measures only SET, and compares it with redis-server and two replicas that sync every write.")
+    private boolean replicated;
+
     @Mixin
     private Workspace workspace = new Workspace();
 
@@ -102,6 +108,16 @@ final class RedisCommand implements Callable<Integer> {
     }
 
     private void measure(RedisPort adapter, Path directory) throws IOException, InterruptedException {
+        if (replicated) {
+            new ReplicatedSets(
+                            adapter,
+                            millis,
+                            rounds,
+                            warmupPasses,
+                            spec.commandLine().getOut())
+                    .run(directory);
+            return;
+        }
         RedisRun run = new RedisRun(
                 adapter,
                 millis / 1000.0,

@@ -112,6 +112,14 @@ class BenchmarkIT {
         tableRows("elastic " + scenario + " --load 8 --seconds 1 --settle 1 --rounds 1");
     }
 
+    @Test
+    void setIsComparedWithAReplicatedRedis() {
+        assertThat(tableRows("redis --replicated --rounds 1 --millis 100 --warmup-passes 1"))
+                .singleElement()
+                .asString()
+                .matches("\\| SET of random keys( \\| [\\d,.]+ \\(.*\\)){3} \\|");
+    }
+
     /** Runs a command and returns the rows of its table without the header. */
     private List<String> tableRows(String command) {
         StringWriter out = new StringWriter();

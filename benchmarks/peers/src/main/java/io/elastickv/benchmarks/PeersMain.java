@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
             DiskCommand.class,
             BuildsCommand.class,
             ZonesCommand.class,
-            IndexesCommand.class
+            IndexesCommand.class,
+            TailCommand.class
         },
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
