@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.command.query.CoordinationQuery;
 import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -8,6 +9,7 @@ import io.elastickv.embedded.internal.raft.ReadLease;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.ShardEndpoint.QueryReply;
 import io.elastickv.embedded.internal.routing.ShardEndpoint.ReadReply;
 import io.elastickv.embedded.internal.shard.ChangedParts;
@@ -53,7 +55,11 @@ final class LinearizableReads {
         void start(boolean mayUseLease) {
             LeaseKeeper leases = mayUseLease && ChangedParts.isLeasable(query) ? group.leases() : null;
             ReadLease lease = leases == null ? null : leases.validLease();
-            if (leases == null) {
+            if (query instanceof CoordinationQuery.News && group.status().role() == Role.LEADER && group.serves()) {
+                // The poll reports committed grants and waits for later ones, so an outdated state only delays the
+                // news.
+                ready(group.clockMillis());
+            } else if (leases == null) {
                 askLeader();
             } else if (lease == null) {
                 leases.countMiss();

@@ -84,6 +84,7 @@ public final class ShardEndpoint {
     private final KeyRelief relief;
     private final LeaderQueue queue;
     private final DiskWrites diskWrites;
+    private final QueuedAcquisitions acquisitions;
     private final ServiceGate gate;
 
     /**
@@ -103,6 +104,7 @@ public final class ShardEndpoint {
         this.relief = new KeyRelief(stateMachine.meter()::lastReading);
         this.queue = new LeaderQueue(group, stateMachine, gate);
         this.diskWrites = new DiskWrites(group.loop(), stateMachine);
+        this.acquisitions = new QueuedAcquisitions(group.loop(), stateMachine);
         this.runner = new QueryRunner(group, stateMachine, readers);
         this.reads = new LinearizableReads(group, stateMachine, queue, runner);
         this.leaseReader = new LeaseReader(group, stateMachine, gate);
@@ -145,6 +147,15 @@ public final class ShardEndpoint {
     /** Proposes a client's command as soon as nothing conflicts with it. {@code envelope} contains the command. */
     void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
         group.loop().assertInLoop();
+        if (acquisitions.mayDelay(command) && group.status().role() == Role.LEADER) {
+            acquisitions.delay(() -> writeNow(envelope, command, terms, reply));
+        } else {
+            acquisitions.proposeAll();
+            writeNow(envelope, command, terms, reply);
+        }
+    }
+
+    private void writeNow(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
         boolean throttled = !relief.isEmpty()
                 && terms.ticket() == WaitTerms.NO_TICKET
                 && group.status().role() == Role.LEADER

@@ -57,6 +57,12 @@ public final class Leases {
         });
     }
 
+    /** Returns the number of the sessions' requests that wait for a lock. */
+    public int countWaiters(byte[] name) {
+        TicketIndex queue = locks.queues.get(TicketIndex.Name.of(name));
+        return queue == null ? 0 : queue.waiters.size();
+    }
+
     private void index(StoredTicket ticket) {
         if (ticket.state().belongsToSession()) {
             sessions.index(ticket);
