@@ -19,8 +19,8 @@ public final class SlotDigest {
     /** The answer of a digest that has been dropped. */
     public static final EntryInfo UNKNOWN = new EntryInfo(0, 0, -1);
 
-    /** A search reads the records one after another, so a larger digest would be slower than a cached row. */
-    static final int MAX_BYTES = 32 << 10;
+    /** A search reads the records one after another, so a larger digest would slow the writes to a busy slot. */
+    static final int MAX_BYTES = 8 << 10;
 
     private static final int MAX_KEY_BYTES = 255;
     private static final int HEADER_BYTES = 2;
@@ -44,34 +44,31 @@ public final class SlotDigest {
         return size < 0;
     }
 
-    /** Returns an entry's metadata with the version 0, null if the key is absent, or {@link #UNKNOWN}. */
-    public synchronized @Nullable EntryInfo find(byte[] key) {
+    /**
+     * Records a key's new entry, or its removal. Drops the digest if the entry does not fit.
+     *
+     * @return the old entry's metadata with the version 0, null if the key was absent, or {@link #UNKNOWN}
+     */
+    public synchronized @Nullable EntryInfo set(byte[] key, @Nullable EntryInfo entry) {
         if (isDropped()) {
             return UNKNOWN;
         } else if (!search(key)) {
+            if (entry != null) {
+                insert(key, entry);
+            }
             return null;
         }
+
         int at = endOfKey(start);
         ByteReader in = ByteReader.from(ByteBuffer.wrap(data, at, size - at));
         long length = in.getVarint();
-        return new EntryInfo(0, length % 2 == 0 ? 0 : in.getVarint(), (int) (length / 2));
-    }
-
-    /** Records a key's new entry, or its removal. Drops the digest if the entry does not fit. */
-    public synchronized void set(byte[] key, @Nullable EntryInfo entry) {
-        if (isDropped()) {
-            return;
-        }
-        boolean present = search(key);
+        EntryInfo old = new EntryInfo(0, length % 2 == 0 ? 0 : in.getVarint(), (int) (length / 2));
         if (entry == null) {
-            if (present) {
-                remove(key);
-            }
-        } else if (present) {
-            replace(endOfKey(start), endOfRecord(start), ByteWriter.encode(out -> putInfo(out, entry)));
-        } else {
-            insert(key, entry);
+            remove(key);
+        } else if (entry.valueLength() != old.valueLength() || entry.expiresAtMillis() != old.expiresAtMillis()) {
+            replace(at, endOfRecord(start), ByteWriter.encode(out -> putInfo(out, entry)));
         }
+        return old;
     }
 
     /** Adds an entry without a search. {@code lastKey} is the greatest key so far, or empty, and is below the key. */

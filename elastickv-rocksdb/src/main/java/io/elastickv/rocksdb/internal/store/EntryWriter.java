@@ -52,8 +52,9 @@ final class EntryWriter {
      */
     @Nullable
     EntryInfo set(SlotState slot, byte[] key, @Nullable StoredValue entry) {
-        EntryInfo old = oldEntry(slot, key);
         EntryInfo info = EntryInfo.of(entry);
+        EntryInfo known = setInDigest(slot, key, info);
+        EntryInfo old = SlotDigest.UNKNOWN.equals(known) ? new SlotRows(contents, slot, false).describe(key) : known;
         if (old == null && info == null) {
             return null;
         }
@@ -87,9 +88,12 @@ final class EntryWriter {
         return old;
     }
 
-    private @Nullable EntryInfo oldEntry(SlotState slot, byte[] key) {
-        EntryInfo known = slot.digest == null ? SlotDigest.UNKNOWN : slot.digest.find(key);
-        return SlotDigest.UNKNOWN.equals(known) ? new SlotRows(contents, slot, false).describe(key) : known;
+    /** Works like {@link SlotDigest#set}. The first key of a slot starts a digest. */
+    private @Nullable EntryInfo setInDigest(SlotState slot, byte[] key, @Nullable EntryInfo info) {
+        if (slot.counts.keys == 0 && info != null && !slot.hasDigest()) {
+            slot.digest = contents.node.digests.create();
+        }
+        return slot.digest == null ? SlotDigest.UNKNOWN : slot.digest.set(key, info);
     }
 
     /** Changes the expiry time of an entry, if the entry exists. */
@@ -107,6 +111,7 @@ final class EntryWriter {
         slot.changes.incrementAndGet();
         slot.outdatedExpiries = slot.outdatedExpiries.afterChangeOf(old.expiresAtMillis());
         EntryInfo info = new EntryInfo(old.version(), expiresAtMillis, old.valueLength());
+        setInDigest(slot, key, info);
         Changes changes = new Changes();
         setRow(slot, Rows.INFO.row(slot.number, key), Rows.encode(info), changes);
         changeExpiry(slot, key, old.expiresAtMillis(), expiresAtMillis, changes);
@@ -184,12 +189,6 @@ final class EntryWriter {
     }
 
     private void count(SlotState slot, byte[] key, @Nullable EntryInfo old, @Nullable EntryInfo info) {
-        if (slot.counts.keys == 0 && !slot.hasDigest()) {
-            slot.digest = contents.node.digests.create();
-        }
-        if (slot.digest != null) {
-            slot.digest.set(key, info);
-        }
         Counts removed = new Counts();
         if (old != null) {
             removed.add(key, old, 1);

@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Does the slow parts of a store's next commands in advance. */
 final class Preparations implements DiskAccess {
-    private static final int MAX_DIGEST_KEYS = 2_000;
-    private static final int MAX_MISSES_BETWEEN_SCANS = 256;
+    private static final int MAX_DIGEST_KEYS = 1_000;
 
     /** A copy of the database for the new store of a split, and the writes that the copy may lack. */
     private record Copy(Database database, List<Changes> missed) {}
@@ -113,9 +112,7 @@ final class Preparations implements DiskAccess {
     /** A scan costs several reads, and is in vain if the slot changes meanwhile, so the attempts become rarer. */
     private static boolean countMiss(SlotState slot) {
         int misses = ++slot.digestMisses;
-        return slot.counts.keys <= MAX_DIGEST_KEYS
-                && misses > 1
-                && (Integer.bitCount(misses) == 1 || misses % MAX_MISSES_BETWEEN_SCANS == 0);
+        return slot.counts.keys <= MAX_DIGEST_KEYS && misses > 1 && Integer.bitCount(misses) == 1;
     }
 
     private static boolean install(SlotState slot, SlotDigest digest) {

@@ -54,11 +54,9 @@ class SlotDigestTest {
 
         for (int step = 0; step < 20_000; step++) {
             byte[] key = randomKey(random);
-            assertThat(digest.find(key)).as("step %d", step).isEqualTo(model.get(key));
-
             // The digest grows and shrinks in turns.
             EntryInfo entry = random.nextInt(10) < (step / 2_500 % 2 == 0 ? 8 : 1) ? randomEntry(random) : null;
-            digest.set(key, entry);
+            assertThat(digest.set(key, entry)).as("step %d", step).isEqualTo(model.get(key));
             model.compute(key, (unused, old) -> entry);
         }
         digest.drop();
@@ -74,8 +72,8 @@ class SlotDigestTest {
             manyKeys.set(key(i), SMALL);
         }
 
-        assertThat(longKey.find(key(1))).isEqualTo(SlotDigest.UNKNOWN);
-        assertThat(manyKeys.find(key(1))).isEqualTo(SlotDigest.UNKNOWN);
+        assertThat(longKey.set(key(1), null)).isEqualTo(SlotDigest.UNKNOWN);
+        assertThat(manyKeys.set(key(1), null)).isEqualTo(SlotDigest.UNKNOWN);
         assertThat(digests.bytes()).isZero();
     }
 
@@ -91,7 +89,7 @@ class SlotDigestTest {
         }
 
         assertThat(digests.bytes()).isBetween(90_000L, 101_000L);
-        assertThat(all).anyMatch(digest -> SMALL.equals(digest.find(key(0))));
-        assertThat(all).noneMatch(digest -> digest.find(key(999)) == null);
+        assertThat(all).anyMatch(digest -> SMALL.equals(digest.set(key(0), SMALL)));
+        assertThat(all).noneMatch(digest -> digest.set(key(999), SMALL) == null);
     }
 }

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.routing;
 
-import io.elastickv.embedded.internal.command.query.CoordinationQuery;
 import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -9,7 +8,6 @@ import io.elastickv.embedded.internal.raft.ReadLease;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.ShardEndpoint.QueryReply;
 import io.elastickv.embedded.internal.routing.ShardEndpoint.ReadReply;
 import io.elastickv.embedded.internal.shard.ChangedParts;
@@ -55,11 +53,7 @@ final class LinearizableReads {
         void start(boolean mayUseLease) {
             LeaseKeeper leases = mayUseLease && ChangedParts.isLeasable(query) ? group.leases() : null;
             ReadLease lease = leases == null ? null : leases.validLease();
-            if (query instanceof CoordinationQuery.News && group.status().role() == Role.LEADER && group.serves()) {
-                // The poll reports committed grants and waits for later ones, so an outdated state only delays the
-                // news.
-                ready(group.clockMillis());
-            } else if (leases == null) {
+            if (leases == null) {
                 askLeader();
             } else if (lease == null) {
                 leases.countMiss();
