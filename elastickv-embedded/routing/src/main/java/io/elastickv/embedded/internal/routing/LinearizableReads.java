@@ -34,6 +34,11 @@ final class LinearizableReads {
         new Read(query, terms, reply).start(mayUseLease);
     }
 
+    /** Starts a long poll at the leader, whose answer may be outdated. Must be called on the group's event loop. */
+    void startUnconfirmed(Query poll, WaitTerms terms, ReadReply reply) {
+        new Read(poll, terms, reply).ready(group.clockMillis());
+    }
+
     /**
      * Runs a query once the replica has reached the read index. If a prepared transaction has locked one of the query's
      * keys, the query waits for that transaction.

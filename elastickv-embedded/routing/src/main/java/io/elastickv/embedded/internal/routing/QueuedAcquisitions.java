@@ -13,6 +13,7 @@ import java.util.Queue;
  */
 final class QueuedAcquisitions {
     private static final long MAX_DELAY_NANOS = 10_000_000L;
+    private static final long BUSY_NANOS = 100_000_000L;
     private static final int MAX_REQUESTS = 64;
 
     /** A release may already be in flight and serve the first waiter. */
@@ -27,6 +28,7 @@ final class QueuedAcquisitions {
     QueuedAcquisitions(EventLoop loop, ShardStateMachine machine) {
         this.loop = loop;
         this.machine = machine;
+        this.dueNanos = loop.nowNanos() - BUSY_NANOS;
     }
 
     boolean mayDelay(Command command) {
@@ -34,6 +36,11 @@ final class QueuedAcquisitions {
                 && acquire.waits()
                 && proposals.size() < MAX_REQUESTS
                 && machine.system().leases.countWaiters(acquire.name()) >= MIN_WAITERS;
+    }
+
+    /** Returns whether a request has been delayed recently. */
+    boolean isLockBusy() {
+        return loop.nowNanos() - dueNanos < BUSY_NANOS;
     }
 
     void delay(Runnable proposal) {

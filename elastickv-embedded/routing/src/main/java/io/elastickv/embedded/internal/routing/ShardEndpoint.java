@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.field.Blocker;
+import io.elastickv.embedded.internal.command.query.CoordinationQuery;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -179,6 +180,12 @@ public final class ShardEndpoint {
             reply.refused(ProposalCallback.Refusal.OVERLOADED, null);
         } else if (query instanceof KeyLockQuery locks) {
             queue.lock(locks, terms, reply);
+        } else if (query instanceof CoordinationQuery.News
+                && acquisitions.isLockBusy()
+                && group.status().role() == Role.LEADER
+                && group.serves()) {
+            // The poll reports committed grants and waits for later ones, so an outdated state only delays the news.
+            reads.startUnconfirmed(query, terms, reply);
         } else {
             reads.start(query, mayUseLease, terms, reply);
         }
