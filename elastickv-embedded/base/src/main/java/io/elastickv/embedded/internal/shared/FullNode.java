@@ -10,6 +10,7 @@ public final class FullNode {
     /** A refusal reaches the caller of a function only as a message. All releases use this text in the message. */
     private static final String ADVICE = " is full; delete keys, give the nodes more memory, or add nodes";
 
+    private static final String TOO_LARGE = " only has room for writes below ";
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
     /** A transaction that supports {@link FullNode#allowReserve}. */
@@ -28,10 +29,27 @@ public final class FullNode {
                 RETRY_AFTER);
     }
 
-    /** Returns whether a failure says that a write was refused because the memory of a node is full. */
+    /** Returns the exception for a single write that does not fit on the disk of a node. */
+    public static OverloadedException tooLarge(int shard, String node, int limitMebibytes) {
+        return new OverloadedException(
+                "shard " + shard + ": the disk of node " + node + TOO_LARGE + limitMebibytes
+                        + " MiB. Write less at a time, or free space on that disk.",
+                RETRY_AFTER);
+    }
+
+    /** Returns whether a failure says that a write was refused because a node has no room for it. */
     public static boolean isRefusal(Throwable failure) {
+        return isFull(failure) || says(failure, TOO_LARGE);
+    }
+
+    /** Returns whether a write was refused only in case it adds data. */
+    public static boolean isFull(Throwable failure) {
+        return says(failure, ADVICE);
+    }
+
+    private static boolean says(Throwable failure, String text) {
         return failure instanceof OverloadedException
-                && String.valueOf(failure.getMessage()).contains(ADVICE);
+                && String.valueOf(failure.getMessage()).contains(text);
     }
 
     /**

@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TmpfsMounts;
 import io.elastickv.embedded.internal.routing.WriteLimits;
+import io.elastickv.embedded.internal.shared.FullNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -18,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -173,19 +178,27 @@ final class DiskFullIT {
 
     @Test
     void aValueThatExceedsTheRoomOfTheFollowersIsRefused() {
-        try (LocalCluster cluster = start(200, 28, 28)) {
+        try (LocalCluster cluster = start(200, 18, 18)) {
             cluster.node(0).cluster().shards().forEach(shard -> cluster.transferLeadership(shard.id(), 0));
             KeyValueStore store = cluster.store(0);
-            overwrite(store, 10);
+            overwrite(store, 2);
 
             await().atMost(PATIENCE)
                     .until(() -> cluster.node(0).cluster().nodes().stream()
                             .anyMatch(node -> node.attributes().containsKey(WriteLimits.ATTRIBUTE)));
 
-            assertThatThrownBy(() -> store.put(key(KEYS), Bytes.copyOf(new byte[15 << 20])))
+            Bytes large = Bytes.copyOf(new byte[15 << 20]);
+            assertThatThrownBy(() -> store.put(key(KEYS), large))
                     .isInstanceOf(OverloadedException.class)
                     .hasMessageContainingAll("disk", "only has room for writes below");
-            store.put(key(KEYS), Bytes.copyOf(new byte[5 << 20]));
+            assertThatThrownBy(() -> store.delete(key(0), Condition.valueIs(large)))
+                    .matches(FullNode::isRefusal);
+            DistributedQueue<Bytes> queue = cluster.node(0).queue("jobs", Codecs.bytes());
+            List<CompletableFuture<?>> small = List.of(queue.enqueueAsync(key(1)), queue.enqueueAsync(key(2)));
+            assertThatThrownBy(queue.enqueueAsync(Bytes.copyOf(new byte[8 << 20]))::join)
+                    .hasCauseInstanceOf(OverloadedException.class);
+            small.forEach(CompletableFuture::join);
+            store.put(key(KEYS), Bytes.copyOf(new byte[4 << 20]));
 
             store.delete(key(KEYS));
 

@@ -50,9 +50,9 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
         return usableBytes() - slackBytes() + 2 * leastLogBytes() + (wasFull ? leastLogBytes() / 4 : 0);
     }
 
-    /** Returns the size of the largest write that fits into the log, the data and the next checkpoint. */
+    /** Returns the size of the largest write that fits into the log, which may already fill half of the slack. */
     public long largestWriteBytes() {
-        return Math.max(leastLogBytes(), slackBytes() / 3);
+        return Math.max(leastLogBytes(), slackBytes() / 2);
     }
 
     /** Returns whether writes that add data must be refused. */

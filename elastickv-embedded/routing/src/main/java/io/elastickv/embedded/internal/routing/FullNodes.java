@@ -120,7 +120,7 @@ public final class FullNodes {
         return nodes.isEmpty() ? null : FullNode.refusal(shard.id(), nodes);
     }
 
-    static boolean stores(Command command) {
+    private static boolean stores(Command command) {
         return command.keyUse().batches().stream().anyMatch(FullNodes::leavesValue);
     }
 

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
-import java.time.Duration;
+import io.elastickv.embedded.internal.shared.FullNode;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -37,17 +37,14 @@ public final class WriteLimits {
     /** Returns the reason for refusing a command that is too large for a replica's disk, and null otherwise. */
     @Nullable
     OverloadedException refusal(ShardRoute shard, Command command) {
-        if (mebibytesByNode.isEmpty() || !FullNodes.stores(command)) {
+        if (mebibytesByNode.isEmpty() || command.keyUse().batches().isEmpty()) {
             return null;
         }
         int mebibytes = ByteWriter.sizeOf(command) >> 20;
         for (String node : shard.replicas()) {
             int limit = mebibytesByNode.getOrDefault(node, Integer.MAX_VALUE);
             if (mebibytes >= limit) {
-                return new OverloadedException(
-                        "shard " + shard.id() + ": the disk of node " + node + " only has room for writes below "
-                                + limit + " MiB. Write smaller values, or free space on that disk.",
-                        Duration.ofSeconds(1));
+                return FullNode.tooLarge(shard.id(), node, limit);
             }
         }
         return null;

@@ -252,7 +252,9 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
         long bytes = 0;
         while (!operations.isEmpty()
                 && taken.size() < MAX_OPERATIONS
-                && bytes < MAX_ENQUEUED_BYTES
+                // A large message gets a call of its own, because a refusal fails the whole call.
+                && (taken.isEmpty()
+                        || bytes + size.applyAsInt(operations.getFirst().operation()) <= MAX_ENQUEUED_BYTES)
                 && operations.getFirst().deadlineNanos() - latestNanos <= 0) {
             bytes += size.applyAsInt(operations.getFirst().operation());
             taken.add(operations.removeFirst());

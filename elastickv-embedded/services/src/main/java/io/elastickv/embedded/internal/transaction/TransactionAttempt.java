@@ -391,8 +391,8 @@ final class TransactionAttempt implements AutoCloseable {
                     return applied;
                 })
                 // If a node has become full since the check, the next attempt finds out whether the data grows.
-                .exceptionallyCompose(failure ->
-                        growth == GrowthCheck.Verdict.NOT_NEEDED && FullNode.isRefusal(Futures.cause(failure))
+                .exceptionallyCompose(
+                        failure -> growth == GrowthCheck.Verdict.NOT_NEEDED && FullNode.isFull(Futures.cause(failure))
                                 ? CompletableFuture.completedFuture(false)
                                 : CompletableFuture.failedFuture(failure));
     }
