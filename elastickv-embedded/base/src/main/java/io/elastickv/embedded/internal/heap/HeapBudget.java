@@ -193,7 +193,7 @@ public final class HeapBudget {
                 headroomBytes + Math.max(heapBytes / 20, COPIES_OF_VALUE * largestValueBytes.get()));
         long free = Math.max(MIB, heapBytes - otherBytes);
         // A store that is small beside a large application keeps working, because stopping it would not help.
-        return Math.max(free - reserve, free / 4);
+        return Math.max(free - reserve, Math.max(MIB, free - headroomBytes + heapBytes / 20) / 4);
     }
 
     /**
@@ -305,8 +305,10 @@ public final class HeapBudget {
         if (application == null) {
             Collector observed = collector.get();
             application = new ApplicationHeap(observed, nanos, heapBytes);
-            // The application keeps allocating while a concurrent collector works.
-            headroomBytes = observed.isConcurrent() ? heapBytes / 8 : headroomBytes;
+            if (observed.isConcurrent()) {
+                // The application keeps allocating while the collector works, and a small heap has few regions.
+                headroomBytes = Math.max(heapBytes / 8, Math.min(heapBytes / 5, 64 * MIB));
+            }
         }
         return application;
     }

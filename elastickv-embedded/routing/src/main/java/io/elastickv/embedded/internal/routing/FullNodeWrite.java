@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
-import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.codec.ByteWriter;
@@ -15,6 +14,7 @@ import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.TransactionAnswer;
 import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.FullNode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +40,6 @@ final class FullNodeWrite {
     private final long deadlineNanos;
     private final BiConsumer<Command, Completion<CommandResult>> sender;
     private final Completion<CommandResult> completion;
-    private final OverloadedException refusal;
 
     /** The end of the wait for room, which leaves half of the time for the write itself. */
     private final long waitUntilNanos;
@@ -54,7 +53,6 @@ final class FullNodeWrite {
             int slot,
             Command command,
             long deadlineNanos,
-            OverloadedException refusal,
             BiConsumer<Command, Completion<CommandResult>> sender,
             Completion<CommandResult> completion) {
         this.router = router;
@@ -63,7 +61,6 @@ final class FullNodeWrite {
         this.slot = slot;
         this.command = command;
         this.deadlineNanos = deadlineNanos;
-        this.refusal = refusal;
         this.sender = sender;
         this.heldBytes = ByteWriter.sizeOf(command) + 512;
         this.waitUntilNanos =
@@ -189,13 +186,16 @@ final class FullNodeWrite {
 
     private void awaitRoom() {
         FullNodes fullNodes = router.fullNodes();
-        if (router.isShutDown()
-                || fullNodes.among(router.openTable().ofSlot(slot)).isEmpty()) {
+        List<String> full = router.isShutDown()
+                ? List.of()
+                : fullNodes.among(router.openTable().ofSlot(slot));
+        if (full.isEmpty()) {
             sender.accept(command, completion);
         } else if (fullNodes.expectsRoom() && router.scheduler().nanoTime() - waitUntilNanos < 0) {
             router.scheduler().after(POLL_NANOS, this::awaitRoom);
         } else {
-            completion.failure(refusal);
+            // The exception is created only now, because its stack trace is larger than most commands.
+            completion.failure(FullNode.refusal(router.openTable().ofSlot(slot).id(), full));
         }
     }
 }

@@ -210,7 +210,6 @@ public final class Requests {
                 slot,
                 command,
                 deadlineNanos,
-                refusal,
                 (accepted, callback) -> send(slot, accepted, bytes, deadlineNanos, callback),
                 completion);
         if (!write.start(patient)) {
