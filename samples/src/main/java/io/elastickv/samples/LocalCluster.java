@@ -29,7 +29,9 @@ import java.util.stream.Stream;
 public final class LocalCluster<N extends AutoCloseable> implements AutoCloseable {
     public static final String HOST = "127.0.0.1";
 
-    private static final int FIRST_PORT = 10_000;
+    /** The tests reserve the ports below, and bind a port only some time after they have chosen it. */
+    private static final int FIRST_PORT = 28_000;
+
     private static final int LAST_PORT = 32_000;
     private static final int MAX_PORT_ATTEMPTS = 1_000;
     private static final Set<Integer> USED_PORTS = ConcurrentHashMap.newKeySet();

@@ -23,7 +23,10 @@ import java.util.stream.Stream;
 public final class FreePorts {
 
     private static final int FIRST = 10_000;
-    private static final int BLOCKS = 44;
+
+    /** The demos and benchmarks choose their ports from 28,000 on. */
+    private static final int BLOCKS = 36;
+
     private static final int BLOCK_SIZE = 500;
 
     /** Keeps the sockets reachable, because the garbage collector would close them. */
