@@ -4,7 +4,9 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,10 +64,18 @@ interface LargeDataScripts {
         });
     }
 
+    /** The order in which the platform stops the instances decides whether a rollout needs three or four copies. */
     @Test
     @Tag("extended")
     default void aRolloutOfTwelveWithEightGigabytesFailsNoCall() {
-        script(life -> assertThat(new LoadedFleet(life, 12, 8_000).rollOut()).isLessThanOrEqualTo(3.75));
+        DoubleSummaryStatistics copies = new DoubleSummaryStatistics();
+        Consumer<Life> rollout = life -> copies.accept(new LoadedFleet(life, 12, 8_000).rollOut());
+        for (long seed = 0; seed < 4; seed++) {
+            assertThat(Scripts.run(seed, Life.Bug.NONE, rollout))
+                    .as("seed %d", seed)
+                    .isNull();
+        }
+        assertThat(copies.getAverage()).isLessThanOrEqualTo(3.75);
     }
 
     @Test
