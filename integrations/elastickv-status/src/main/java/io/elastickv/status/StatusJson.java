@@ -14,6 +14,7 @@ import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.OperationInfo;
+import io.elastickv.api.PlanInfo;
 import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.status.internal.Json;
@@ -122,6 +123,16 @@ final class StatusJson {
                 json.name("relieved").bool(key.relieved());
             });
         });
+    }
+
+    /** Writes the planner's descriptions of the hot spots that only the application can dissolve. */
+    static void hotSpots(Json json, PlanInfo plan) {
+        json.name("hotSpots").array();
+        plan.notDone().stream()
+                .filter(skipped -> skipped.rule().equals("HOT_SPOT"))
+                .map(PlanInfo.NotDone::reason)
+                .forEach(json::text);
+        json.end();
     }
 
     static void memory(Json json, List<MemoryInfo> nodes) {

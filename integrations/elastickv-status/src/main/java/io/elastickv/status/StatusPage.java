@@ -8,6 +8,7 @@ import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.OperationInfo;
+import io.elastickv.api.PlanInfo;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.status.internal.Json;
 import io.elastickv.status.internal.TrafficHistory;
@@ -71,6 +72,7 @@ public final class StatusPage {
     private final TrafficHistory history = new TrafficHistory(HISTORY);
     private final Section<TrafficHistory> traffic;
     private final Section<ClusterLoads> loads;
+    private final Section<PlanInfo> plan;
     private final Section<List<MemoryInfo>> memory;
     private final Section<List<MapInfo>> maps;
     private final Section<List<CollectionInfo>> collections;
@@ -92,6 +94,7 @@ public final class StatusPage {
         this.executor = executor;
         this.traffic = new Section<>(LOAD_INTERVAL, clock, this::sampleTraffic);
         this.loads = new Section<>(LOAD_INTERVAL, clock, () -> node.cluster().loads(QUERY_TIMEOUT));
+        this.plan = new Section<>(SIZE_INTERVAL, clock, () -> node.cluster().plan(QUERY_TIMEOUT));
         this.memory = new Section<>(LOCK_INTERVAL, clock, () -> node.admin().memory(QUERY_TIMEOUT));
         this.maps = new Section<>(SIZE_INTERVAL, clock, () -> explainIfNotJoined(this::largestMapsFirst));
         this.collections = new Section<>(SIZE_INTERVAL, clock, () -> explainIfNotJoined(this::largestCollectionsFirst));
@@ -187,6 +190,7 @@ public final class StatusPage {
         writeStatistics(json.name("statistics"));
         traffic.write(json.name("traffic"), (out, samples) -> samples.write(out.name("samples"), afterMillis));
         loads.write(json.name("loads"), StatusJson::loads);
+        plan.write(json.name("plan"), StatusJson::hotSpots);
         memory.write(json.name("memory"), StatusJson::memory);
         maps.write(json.name("maps"), (out, all) -> StatusJson.maps(out, all, filter));
         collections.write(json.name("collections"), (out, all) -> StatusJson.collections(out, all, filter));
@@ -196,7 +200,7 @@ public final class StatusPage {
     }
 
     private void refresh() {
-        CompletableFuture<?>[] queries = Stream.of(traffic, loads, memory, maps, collections, locks)
+        CompletableFuture<?>[] queries = Stream.of(traffic, loads, plan, memory, maps, collections, locks)
                 .map(section -> section.refresh(executor))
                 .toArray(CompletableFuture<?>[]::new);
         try {

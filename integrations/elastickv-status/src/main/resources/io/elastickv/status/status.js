@@ -86,6 +86,7 @@ function showTraffic(operations) {
   const from = clamp(samples[0]?.from ?? to, to - latest.historyMillis, to - MIN_AXIS_MILLIS);
   const axis = { from, to, origin: 0, label: clockTime };
   const points = samples.map(sample => ({ from: sample.from, to: sample.to, value: sum(sample.bands) }));
+  showNotice('hot-spots', latest.now - latest.plan.asOf <= STALE_MILLIS ? latest.plan.hotSpots.join('\n') : '');
   drawHeatMap(byId('heat'), axis, samples, operations);
   drawLines(byId('total'), axis, 'Total ops/s', [{ color: themeColor('accent'), points }], 56);
 }

@@ -6,6 +6,7 @@ import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.PlanInfo;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
@@ -34,6 +35,7 @@ final class FakeNode {
         answer("automation", () -> Automation.ALL);
         answer("slotLoads", () -> new double[KeySlot.COUNT]);
         answer("loads", () -> new ClusterLoads(Instant.EPOCH, List.of(), List.of()));
+        answer("plan", () -> new PlanInfo(List.of(), List.of(), "", Automation.ALL));
         for (String method : List.of("nodes", "shards", "operations", "maps", "collections", "locks", "memory")) {
             answer(method, List::of);
         }

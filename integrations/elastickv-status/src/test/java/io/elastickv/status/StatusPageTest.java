@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.CollectionInfo;
@@ -13,6 +14,7 @@ import io.elastickv.api.HotKeyInfo;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
+import io.elastickv.api.PlanInfo;
 import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.api.UnavailableException;
 import java.io.IOException;
@@ -50,9 +52,9 @@ final class StatusPageTest {
             }
             clock.addAndGet(1_000);
         }
-        assertThat(List.of("slotLoads", "loads", "locks", "memory", "maps"))
+        assertThat(List.of("slotLoads", "loads", "locks", "memory", "maps", "plan"))
                 .map(fake::calls)
-                .containsExactly(12, 12, 4, 4, 2);
+                .containsExactly(12, 12, 4, 4, 2, 2);
     }
 
     @Test
@@ -63,7 +65,7 @@ final class StatusPageTest {
         clock.addAndGet(60_000);
 
         assertThat(stalled.json(0, "")).contains("\"id\":\"0123\"", "\"maps\":{}");
-        assertThat(neverRun).hasSize(6);
+        assertThat(neverRun).hasSize(7);
     }
 
     @Test
@@ -84,6 +86,16 @@ final class StatusPageTest {
         fake.answer("maps", List::of);
         clock.addAndGet(10_000);
         assertThat(data("").findValues("error")).isEmpty();
+    }
+
+    @Test
+    void onlyTheHotSpotsOfThePlanAreShown() throws IOException {
+        List<PlanInfo.NotDone> skipped = List.of(
+                new PlanInfo.NotDone("SPLIT", "shard 1", "the shard is busy", 1),
+                new PlanInfo.NotDone("HOT_SPOT", "shard 1", "hot spot in slot 7: one queue.", 1));
+        fake.answer("plan", () -> new PlanInfo(List.of(), skipped, "", Automation.ALL));
+
+        assertThat(data("").at("/plan/hotSpots")).hasToString("[\"hot spot in slot 7: one queue.\"]");
     }
 
     @Test
