@@ -92,6 +92,7 @@ public final class MemoryGuard {
     private volatile @Nullable String diskShortage;
     private volatile int writeLimitMebibytes;
     private int polledWriteLimit;
+    private boolean warnedOfWriteLimit;
 
     /** The estimated amount of stored data at which the node becomes full. */
     private volatile long capacityBytes = Long.MAX_VALUE;
@@ -312,6 +313,13 @@ public final class MemoryGuard {
     public boolean poll() {
         int limitBefore = polledWriteLimit;
         polledWriteLimit = writeLimitMebibytes;
+        if (polledWriteLimit != 0 && !warnedOfWriteLimit) {
+            warnedOfWriteLimit = true;
+            LOG.warn(
+                    "node {} has little disk space, so its shards refuse single writes of {} MiB or more",
+                    node,
+                    polledWriteLimit);
+        }
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
         capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);

@@ -83,6 +83,12 @@ final class MemoryGuardTest {
                 .doesNotContain("-Xmx");
     }
 
+    @Test
+    void aSmallDiskIsReported() {
+        guard.limitWrites(5 * MIB);
+        assertThat(warningOf(guard)).contains("little disk space", "5 MiB");
+    }
+
     private static String warningOf(MemoryGuard full) {
         Logger logger = (Logger) LoggerFactory.getLogger(MemoryGuard.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
