@@ -19,10 +19,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
@@ -93,6 +95,9 @@ final class TailCommand implements Callable<Integer> {
     /** The latencies in microseconds by the title of the store. */
     private final Map<String, Map<Percentile, Samples>> results = new LinkedHashMap<>();
 
+    /** The puts per second at full load, by the title of the store. */
+    private final Map<String, Samples> capacities = new HashMap<>();
+
     @Override
     public Integer call() throws IOException {
         OptionLimits.check(spec, "--rate", rate, 0, 10_000_000);
@@ -144,6 +149,7 @@ final class TailCommand implements Callable<Integer> {
                     .mapToDouble(Double::parseDouble)
                     .sum();
             rate = rate > 0 ? rate : (int) Math.ceil(SHARE_OF_CAPACITY * capacity);
+            capacities.computeIfAbsent(store.title, unseen -> new Samples()).add(capacity);
             System.err.printf(Locale.ROOT, "%s: a capacity of %,.0f puts per second%n", store.title, capacity);
 
             String request =
@@ -174,16 +180,17 @@ final class TailCommand implements Callable<Integer> {
     }
 
     private void printTable() {
-        MarkdownTable table = new MarkdownTable(
-                spec.commandLine().getOut(),
-                1,
-                Stream.concat(
-                                Stream.of(String.format(Locale.ROOT, "Microseconds at %,d puts per second", rate)),
-                                Stream.of(Percentile.values()).map(percentile -> percentile.title))
-                        .toList());
-        results.forEach((title, figures) -> table.row(
-                Stream.concat(Stream.of(title), figures.values().stream().map(Samples::toString))
-                        .toList()));
+        List<String> header = new ArrayList<>();
+        header.add(String.format(Locale.ROOT, "Microseconds at %,d puts per second", rate));
+        Stream.of(Percentile.values()).forEach(percentile -> header.add(percentile.title));
+        header.add("Capacity, puts/s");
+        MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, header);
+        results.forEach((title, figures) -> {
+            List<String> row = new ArrayList<>(List.of(title));
+            figures.values().forEach(samples -> row.add(samples.toString()));
+            row.add(Objects.toString(capacities.get(title), ""));
+            table.row(row);
+        });
     }
 
     private String chart() {
