@@ -55,7 +55,7 @@ record ReplicatedSets(RedisPort adapter, long millis, int rounds, int warmupPass
     }
 
     private void compare(RedisPort primary) throws IOException, InterruptedException {
-        measure(adapter, 0, warmupPasses * 4 * millis);
+        measure(adapter, 0, warmupPasses * 4L * millis);
         measure(primary, 1, warmupPasses * millis / 4);
         Samples ours = new Samples();
         Samples theirs = new Samples();
