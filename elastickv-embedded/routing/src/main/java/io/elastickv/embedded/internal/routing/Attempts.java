@@ -163,8 +163,8 @@ final class Attempts {
 
     /**
      * Sends a query to the local replica if possible, and otherwise to another replica. There are two special cases.
-     * Reads of a hot key rotate among all replicas (see {@link ShardRoute#relieved()}). A query that needs the leader's
-     * table of locks goes to the leader.
+     * Reads of a hot key are spread over the replicas (see {@link ShardRoute#relieved()}). A query that needs the
+     * leader's table of locks goes to the leader.
      */
     void read(ShardOperation.Read read, long timeoutNanos) {
         int attempt = read.currentAttempt;

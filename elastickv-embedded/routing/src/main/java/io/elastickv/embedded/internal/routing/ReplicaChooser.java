@@ -5,7 +5,10 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.transport.Rpc;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the replica for an attempt. Must be used on the event loop of the shard's client. */
@@ -20,6 +23,10 @@ final class ReplicaChooser {
     private final String self;
     private final ShardRoute route;
     private final Rpc rpc;
+
+    /** The number of unfinished reads of hot keys, by the node that was asked first. */
+    private final Map<String, AtomicInteger> readsInFlight = new HashMap<>();
+
     private @Nullable String lastTarget;
     private @Nullable String lastReader;
 
@@ -51,14 +58,46 @@ final class ReplicaChooser {
 
     private @Nullable String readerOfRelieved(ShardOperation.Read read) {
         Set<Bytes> relieved = route.relieved();
-        if (relieved.isEmpty()
-                || read.maxStalenessNanos != 0
+        if (relieved.isEmpty()) {
+            readsInFlight.clear();
+            return null;
+        }
+        if (read.maxStalenessNanos != 0
                 || !(read.query instanceof Query.Get get)
                 || !relieved.contains(UnsafeBytes.wrap(get.key()))) {
             return null;
         }
-        lastReader = route.replicaAfter(lastReader, node -> node.equals(self) || rpc.reaches(node));
+        lastReader = leastBusyReader();
+        if (lastReader != null) {
+            read.countIn(readsInFlightAt(lastReader));
+        }
         return lastReader; // Null selects the replica as for any other key.
+    }
+
+    /**
+     * Returns the reachable replica with the fewest reads in flight. Equally busy replicas take turns. With plain
+     * turns, the slowest replica would set the pace, and the leader is slower because it also confirms the followers'
+     * reads.
+     */
+    private @Nullable String leastBusyReader() {
+        String best = null;
+        int fewest = Integer.MAX_VALUE;
+        String node = lastReader;
+        for (int i = route.replicas().size(); i > 0; i--) {
+            node = route.replicaAfter(node);
+            if (node != null && (node.equals(self) || rpc.reaches(node))) {
+                int reads = readsInFlightAt(node).get();
+                if (reads < fewest) {
+                    best = node;
+                    fewest = reads;
+                }
+            }
+        }
+        return best;
+    }
+
+    private AtomicInteger readsInFlightAt(String node) {
+        return readsInFlight.computeIfAbsent(node, unseen -> new AtomicInteger());
     }
 
     /**

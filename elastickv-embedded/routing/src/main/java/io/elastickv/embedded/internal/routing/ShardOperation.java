@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,6 +105,8 @@ abstract class ShardOperation {
     @Nullable
     Latencies latencies;
 
+    private @Nullable AtomicInteger countedIn;
+
     /** Whether the operation is reported if it is slow. Long polls and the node's own commands are not. */
     boolean expectsPromptAnswer;
 
@@ -144,9 +147,21 @@ abstract class ShardOperation {
     /** Ends the observation that {@link CallOutcomes#observe} has begun. This method is idempotent. */
     final void endObservation() {
         stopAwaitingShard();
+        countIn(null);
         if (latencies != null) {
             latencies.add(startNanos);
             latencies = null;
+        }
+    }
+
+    /** Counts this operation in the given counter until the operation ends, and removes it from an earlier counter. */
+    final void countIn(@Nullable AtomicInteger counter) {
+        if (countedIn != null) {
+            countedIn.decrementAndGet();
+        }
+        countedIn = counter;
+        if (counter != null) {
+            counter.incrementAndGet();
         }
     }
 

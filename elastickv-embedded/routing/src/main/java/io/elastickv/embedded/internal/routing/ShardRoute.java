@@ -4,7 +4,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -235,17 +234,5 @@ public final class ShardRoute {
         }
         int index = node == null ? -1 : nodes.indexOf(node);
         return nodes.get((index + 1) % nodes.size());
-    }
-
-    /** Returns the first reachable replica after {@code node} in cyclic order, or null if no replica is reachable. */
-    public @Nullable String replicaAfter(@Nullable String node, Predicate<String> reachable) {
-        String next = node;
-        for (int i = replicas.nodes.size(); i > 0; i--) {
-            next = replicaAfter(next);
-            if (next != null && reachable.test(next)) {
-                return next;
-            }
-        }
-        return null;
     }
 }

@@ -714,6 +714,28 @@ class ShardClientTest {
     }
 
     @Test
+    void aSlowReplicaGetsFewerReadsOfARelievedKey() {
+        leaderIs(1, "n2");
+        node.route.relieved(Set.of(Bytes.utf8("hot")));
+        List<String> asked = new ArrayList<>();
+        List<Sent> unanswered = new ArrayList<>();
+        for (int i = 0; i < 9; i++) {
+            node.read("hot", 0);
+            Sent sent = node.take();
+            asked.add(sent.peer);
+            if (sent.peer.equals("n2")) {
+                unanswered.add(sent);
+            } else {
+                sent.result(NOTHING);
+            }
+            if (i == 5) {
+                unanswered.forEach(slow -> slow.result(NOTHING));
+            }
+        }
+        assertThat(asked).containsExactly("n1", "n2", "n3", "n1", "n3", "n1", "n2", "n3", "n1");
+    }
+
+    @Test
     void replicasThatAreNotReachedHaveNoPartInThat() {
         leaderIs(1, "n2");
         node.route.relieved(Set.of(Bytes.utf8("hot")));
