@@ -26,6 +26,11 @@ public interface ReplicatedState {
      */
     void committed(List<CommittedEntry> entries);
 
+    /** Returns whether a follower's disk has room for entries of the given size now, and if so, counts them. */
+    default boolean takeRoom(long bytes) {
+        return true;
+    }
+
     /** Reports the index at which a proposal entered the leader's log, before any outcome of the proposal. */
     default void appended(Object proposal, long index) {}
 

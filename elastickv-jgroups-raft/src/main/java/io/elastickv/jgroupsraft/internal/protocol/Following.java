@@ -6,6 +6,7 @@ import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
 import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Rejected;
 import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.SnapshotOffer;
+import java.util.List;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ final class Following {
     private long verified;
     private long round;
     private long heardAt;
+    private long shortOfRoomUntil;
     private @Nullable Address awaitsResponse;
 
     Following(Consensus node) {
@@ -43,10 +45,15 @@ final class Following {
         heard(message, request.round());
         long index = request.prevIndex();
         if (!matches(index, request.prevTerm())) {
-            reject(message, index, index);
+            if (node.now() < shortOfRoomUntil) {
+                accept(message, request); // After a rejection, the leader would repeat the entries at once.
+            } else {
+                reject(message, index, index);
+            }
             return;
         }
-        for (LogEntry entry : request.entries()) {
+        List<LogEntry> entries = admit(request.entries());
+        for (LogEntry entry : entries) {
             if (!matches(++index, entry.term())) {
                 if (index <= node.commitIndex()) {
                     reject(message, request.prevIndex(), index);
@@ -59,8 +66,26 @@ final class Following {
             }
         }
         verified = Math.max(verified, index);
+        node.raft.countAppended(entries.size());
+        accept(message, request);
+    }
+
+    /** Returns the entries, or no entry if the disk has no room for them. The leader repeats dropped entries. */
+    private List<LogEntry> admit(List<LogEntry> entries) {
+        long bytes = 0;
+        for (LogEntry entry : entries) {
+            bytes += RaftLog.weight(entry);
+        }
+        if (bytes == 0 || node.state.takeRoom(bytes)) {
+            return entries;
+        }
+        shortOfRoomUntil = node.now() + node.timing.heartbeatNanos();
+        return List.of();
+    }
+
+    /** Commits and acknowledges the log up to the verified index, which may precede the request's entries. */
+    private void accept(Received message, Append request) {
         node.commitTo(Math.min(request.commitIndex(), verified));
-        node.raft.countAppended(request.entries().size());
         if (request.round() > 0) {
             awaitsResponse = message.from();
         }

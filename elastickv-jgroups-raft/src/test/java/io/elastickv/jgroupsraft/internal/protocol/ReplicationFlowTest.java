@@ -81,6 +81,27 @@ class ReplicationFlowTest {
     }
 
     @Test
+    void aFollowerWithoutRoomStoresNothingButKeepsItsLeaderAndCatchesUp() {
+        group.stop("b");
+        group.write("x");
+        long term = a.raft.status().term();
+        c.hasRoom = false;
+        c.directory.syncs = 0;
+        for (int i = 0; i < 60; i++) {
+            a.propose(LARGE);
+        }
+        group.runFor(ofSeconds(3));
+        assertThat(group.finish(a.raft.readIndex())).isCompletedWithValue(new ReadIndex(2, 0));
+        assertThat(c.directory.syncs).isZero();
+        assertThat(a.applied).containsExactly("x");
+        assertThat(c.offeredBytes).as("at most one message per heartbeat").isLessThan(32 * 4L * LARGE.length());
+
+        c.hasRoom = true;
+        group.runUntil(() -> c.applied.size() == 61);
+        assertThat(a.raft.status().term()).isEqualTo(term);
+    }
+
+    @Test
     void aHeartbeatRepairsTheLossOfTheLastEntry() {
         group.filter = (from, to, body) -> body instanceof Append;
         a.propose("x");

@@ -105,6 +105,8 @@ final class SteppedGroup {
         final Deque<Runnable> installations = new ArrayDeque<>();
         boolean reportsProgress = true;
         boolean installsSnapshots = true;
+        boolean hasRoom = true;
+        long offeredBytes;
         SnapshotPoint position;
 
         private Node(String name, Directory directory) {
@@ -142,6 +144,12 @@ final class SteppedGroup {
             if (reportsProgress) {
                 raft.applied(position.index());
             }
+        }
+
+        @Override
+        public boolean takeRoom(long bytes) {
+            offeredBytes += bytes;
+            return hasRoom;
         }
 
         @Override

@@ -148,6 +148,11 @@ public final class HostedReplica implements CheckpointedReplica {
         return lags;
     }
 
+    /** See {@link ReplicatedState#takeRoom}. Thread-safe. */
+    boolean takeFollowerRoom(long bytes) {
+        return log.takeRoom(bytes, false);
+    }
+
     private ConsensusProtocol raft() {
         return Objects.requireNonNull(raft, "the replica has not been started");
     }

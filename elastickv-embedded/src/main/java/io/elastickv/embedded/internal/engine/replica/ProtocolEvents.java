@@ -35,6 +35,11 @@ record ProtocolEvents(
     }
 
     @Override
+    public boolean takeRoom(long bytes) {
+        return replica.takeFollowerRoom(bytes);
+    }
+
+    @Override
     public void committed(List<CommittedEntry> entries) {
         replica.onLoop(() -> applier.add(entries));
     }
