@@ -50,6 +50,9 @@ final class LeaseReads {
         FOLLOWER_COMMIT
     }
 
+    /** The group that owns a key, and the time at which the key expires, or 0. */
+    private record Expiry(int group, long millis) {}
+
     /** The keys that this class writes. Their slots are in different quarters. */
     private static final List<Bytes> OWN_KEYS = Workload.keys("fresh{a}", "fresh{b}", "fresh{c}", "fresh{d}");
 
@@ -66,6 +69,7 @@ final class LeaseReads {
     /** The successive versions of each tracked key. */
     private final Map<Bytes, List<Long>> versions = new LinkedHashMap<>();
 
+    private final Map<Bytes, Expiry> expiries = new HashMap<>();
     private final Map<SimProcess, Integer> calls = new HashMap<>();
 
     /** The holder that receives no messages of its group at present, while its node lease continues. */
@@ -120,14 +124,29 @@ final class LeaseReads {
                     .forEach(key -> replica.process.after(5 * MILLI, () -> write(replica.process, key)));
         }
         versions.forEach((key, known) -> {
-            if (owns(replica, key)
-                    && replica.machine.queryLocal(new Query.Get(key.toByteArray()), Long.MIN_VALUE)
-                            instanceof QueryResult.Value value
-                    && versionOf(value) != known.get(known.size() - 1)) {
-                known.add(versionOf(value));
-                readEverywhere(key, Situation.READ_AFTER_CHANGE);
+            if (!owns(replica, key)) {
+                noteDeparture(replica, key, known);
+            } else if (replica.machine.queryLocal(new Query.Get(key.toByteArray()), Long.MIN_VALUE)
+                    instanceof QueryResult.Value value) {
+                long expiresAtMillis = value.value() == null ? 0 : value.value().expiresAtMillis();
+                expiries.put(key, new Expiry(replica.groupId, expiresAtMillis));
+                if (versionOf(value) != known.get(known.size() - 1)) {
+                    known.add(versionOf(value));
+                    readEverywhere(key, Situation.READ_AFTER_CHANGE);
+                }
             }
         });
+    }
+
+    /** The entry that moves a key to another shard has a timestamp, which may also make the key expire. */
+    private void noteDeparture(Replica replica, Bytes key, List<Long> known) {
+        Expiry expiry = expiries.get(key);
+        if (expiry != null && expiry.group() == replica.groupId) {
+            expiries.remove(key);
+            if (expiry.millis() != 0 && replica.machine.logTimeMillis() >= expiry.millis()) {
+                known.add(ABSENT);
+            }
+        }
     }
 
     /** Sometimes hides the commit of a split or a merge from a holder, while the new owner of the slots is written. */
