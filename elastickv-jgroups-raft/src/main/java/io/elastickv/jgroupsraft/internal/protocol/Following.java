@@ -6,7 +6,6 @@ import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
 import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Rejected;
 import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.SnapshotOffer;
-import java.util.List;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
@@ -52,35 +51,28 @@ final class Following {
             }
             return;
         }
-        List<LogEntry> entries = admit(request.entries());
-        for (LogEntry entry : entries) {
-            if (!matches(++index, entry.term())) {
-                if (index <= node.commitIndex()) {
-                    reject(message, request.prevIndex(), index);
+        for (LogEntry entry : request.entries()) {
+            long next = index + 1;
+            if (!matches(next, entry.term())) {
+                if (next <= node.commitIndex()) {
+                    reject(message, request.prevIndex(), next);
                     return;
                 }
-                if (index <= log.last()) {
-                    log.deleteFrom(index);
+                // Reads and member changes wait for internal entries, which are small and rare.
+                if (!entry.internal() && !node.state.takeRoom(RaftLog.weight(entry))) {
+                    shortOfRoomUntil = node.now() + node.timing.heartbeatNanos();
+                    break; // The leader repeats the remaining entries.
+                }
+                if (next <= log.last()) {
+                    log.deleteFrom(next);
                 }
                 log.append(entry);
             }
+            index = next;
         }
         verified = Math.max(verified, index);
-        node.raft.countAppended(entries.size());
+        node.raft.countAppended((int) (index - request.prevIndex()));
         accept(message, request);
-    }
-
-    /** Returns the entries, or no entry if the disk has no room for them. The leader repeats dropped entries. */
-    private List<LogEntry> admit(List<LogEntry> entries) {
-        long bytes = 0;
-        for (LogEntry entry : entries) {
-            bytes += RaftLog.weight(entry);
-        }
-        if (bytes == 0 || node.state.takeRoom(bytes)) {
-            return entries;
-        }
-        shortOfRoomUntil = node.now() + node.timing.heartbeatNanos();
-        return List.of();
     }
 
     /** Commits and acknowledges the log up to the verified index, which may precede the request's entries. */

@@ -85,7 +85,8 @@ class ReplicationFlowTest {
         group.stop("b");
         group.write("x");
         long term = a.raft.status().term();
-        c.hasRoom = false;
+        c.roomBytes = 0;
+        group.delivered.clear();
         c.directory.syncs = 0;
         for (int i = 0; i < 60; i++) {
             a.propose(LARGE);
@@ -94,11 +95,23 @@ class ReplicationFlowTest {
         assertThat(group.finish(a.raft.readIndex())).isCompletedWithValue(new ReadIndex(2, 0));
         assertThat(c.directory.syncs).isZero();
         assertThat(a.applied).containsExactly("x");
-        assertThat(c.offeredBytes).as("at most one message per heartbeat").isLessThan(32 * 4L * LARGE.length());
+        assertThat(group.delivered)
+                .filteredOn(message ->
+                        message instanceof Append append && !append.entries().isEmpty())
+                .as("at most one window of eight messages per heartbeat")
+                .hasSizeLessThan(8 * 32);
 
-        c.hasRoom = true;
+        c.roomBytes = 2L * LARGE.length(); // Each entry fits, but a whole message does not.
         group.runUntil(() -> c.applied.size() == 61);
         assertThat(a.raft.status().term()).isEqualTo(term);
+    }
+
+    @Test
+    void aNewLeaderServesReadsWhileNoNodeHasRoom() {
+        group.write("x");
+        group.nodes.forEach(node -> node.roomBytes = 0);
+        group.stop("a");
+        assertThat(group.finish(group.awaitLeader().raft.readIndex())).isCompletedWithValue(new ReadIndex(3, 0));
     }
 
     @Test

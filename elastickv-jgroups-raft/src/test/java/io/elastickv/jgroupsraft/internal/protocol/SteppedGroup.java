@@ -105,8 +105,7 @@ final class SteppedGroup {
         final Deque<Runnable> installations = new ArrayDeque<>();
         boolean reportsProgress = true;
         boolean installsSnapshots = true;
-        boolean hasRoom = true;
-        long offeredBytes;
+        long roomBytes = Long.MAX_VALUE;
         SnapshotPoint position;
 
         private Node(String name, Directory directory) {
@@ -148,8 +147,7 @@ final class SteppedGroup {
 
         @Override
         public boolean takeRoom(long bytes) {
-            offeredBytes += bytes;
-            return hasRoom;
+            return bytes <= roomBytes;
         }
 
         @Override
