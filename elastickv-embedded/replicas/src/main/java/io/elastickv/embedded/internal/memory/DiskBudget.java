@@ -64,7 +64,9 @@ public record DiskBudget(long freeBytes, long logBytes, long checkpointBytes, lo
      * Returns whether the log has to shrink, but the checkpoint for that does not fit. Assumes that none is running.
      */
     public boolean cannotShortenLog() {
-        return isLogTooLarge() && freeBytes - ReserveFile.LEAST_BYTES <= largestBytes;
+        // Surplus checkpoints are deleted before the next checkpoint begins.
+        long surplusBytes = keepsOneCheckpoint() ? Math.max(0, checkpointBytes - dataBytes) : 0;
+        return isLogTooLarge() && freeBytes + surplusBytes - ReserveFile.LEAST_BYTES <= largestBytes;
     }
 
     /** Returns whether the replicas must delete their older checkpoints. */

@@ -64,6 +64,15 @@ final class DiskBudgetTest {
     }
 
     @Test
+    void anOlderCheckpointThatIsAboutToBeDeletedCountsAsRoom() {
+        DiskBudget budget = new DiskBudget(10 * MIB, 6 * MIB, 23 * MIB, 13 * MIB, 13 * MIB);
+
+        assertThat(budget.isLogTooLarge()).isTrue();
+        assertThat(budget.keepsOneCheckpoint()).isTrue();
+        assertThat(budget.cannotShortenLog()).isFalse();
+    }
+
+    @Test
     void smallEntriesStopWhileTheCheckpointStillFits() {
         DiskBudget budget = new DiskBudget(10 * MIB + MIB / 4, 20 * MIB, 32 * MIB, 32 * MIB, 8 * MIB);
 
