@@ -22,7 +22,10 @@ final class Following {
     private long verified;
     private long round;
     private long heardAt;
+
+    /** Until this time, a gap in the log is expected, because this follower has dropped entries for lack of space. */
     private long shortOfRoomUntil;
+
     private @Nullable Address awaitsResponse;
 
     Following(Consensus node) {
@@ -45,7 +48,8 @@ final class Following {
         long index = request.prevIndex();
         if (!matches(index, request.prevTerm())) {
             if (node.now() < shortOfRoomUntil) {
-                accept(message, request); // After a rejection, the leader would repeat the entries at once.
+                // A rejection would make the leader resend the dropped entries at once, while the disk is still full.
+                accept(message, request);
             } else {
                 reject(message, index, index);
             }
@@ -58,7 +62,7 @@ final class Following {
                     reject(message, request.prevIndex(), next);
                     return;
                 }
-                // Reads and member changes wait for internal entries, which are small and rare.
+                // Internal entries are small and bypass the quota, because reads and member changes wait for them.
                 if (!entry.internal() && !node.state.takeRoom(RaftLog.weight(entry))) {
                     shortOfRoomUntil = node.now() + node.timing.heartbeatNanos();
                     break; // The leader repeats the remaining entries.
