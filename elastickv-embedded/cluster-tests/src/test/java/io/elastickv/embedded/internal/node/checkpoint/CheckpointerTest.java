@@ -10,6 +10,11 @@ import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcHandler;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +35,7 @@ import org.junit.jupiter.api.Test;
 class CheckpointerTest {
 
     private static final long WORK_NANOS = 10_000_000;
+    private static final int DUE_BYTES = 100_000;
 
     private final LocalCluster cluster =
             LocalCluster.builder().nodes(1).shards(2).requestTimeout(PATIENCE).startAndAwaitReady();
@@ -49,10 +55,14 @@ class CheckpointerTest {
         Awaitility.await()
                 .atMost(PATIENCE)
                 .until(() -> groups.stream().allMatch(group -> group.status().appliedIndex() > 0));
-        checkpointer = new Checkpointer(
-                Objects.requireNonNull(node.storage()).log(),
+        checkpointer = checkpointer(CheckpointPolicy.DEFAULT);
+    }
+
+    private Checkpointer checkpointer(CheckpointPolicy policy) {
+        return new Checkpointer(
+                Objects.requireNonNull(nodes(cluster).get(0).storage()).log(),
                 () -> groups,
-                CheckpointPolicy.DEFAULT,
+                policy,
                 pace,
                 writes::add,
                 earlyPolls::incrementAndGet,
@@ -145,13 +155,83 @@ class CheckpointerTest {
     }
 
     @Test
-    void anOnlyVoterReclaimsSpaceWithACheckpointThatSharesNoFiles() throws InterruptedException {
-        ReplicaGroup group = groups.get(0);
-        Bytes key = IntStream.iterate(0, i -> i + 1)
+    void aDueCheckpointWaitsUntilTheOtherReplicaIsFree() throws InterruptedException {
+        RpcCallback answer = askForTheTurnOfADueCheckpoint();
+
+        answer.success(ByteBuffer.allocate(0));
+        checkpointer.poll();
+
+        started().run();
+    }
+
+    @Test
+    void anOverdueCheckpointDoesNotWaitForItsTurn() throws InterruptedException {
+        askForTheTurnOfADueCheckpoint();
+
+        growLogOfFirstShardTo(2 * DUE_BYTES);
+        checkpointer.poll();
+
+        started().run();
+    }
+
+    @Test
+    void aRequestedCheckpointDoesNotWaitForItsTurn() throws InterruptedException {
+        askForTheTurnOfADueCheckpoint();
+
+        checkpointer.request(0);
+        checkpointer.poll();
+
+        started().run();
+    }
+
+    /**
+     * Makes a checkpoint due, and returns the unanswered question for its turn. The turns belong to a node with another
+     * name, so that the real node counts as the other replica.
+     */
+    private RpcCallback askForTheTurnOfADueCheckpoint() {
+        List<RpcCallback> questions = new ArrayList<>();
+        Rpc rpc = new Rpc() {
+            @Override
+            public void register(int method, RpcHandler handler) {}
+
+            @Override
+            public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+                questions.add(callback);
+            }
+
+            @Override
+            public boolean reaches(String peer) {
+                return true;
+            }
+        };
+        checkpointer = checkpointer(new CheckpointPolicy(DUE_BYTES, 1.0, CheckpointPolicy.DEFAULT_LOG_LIMIT_BYTES, 2));
+        checkpointer.take(new CheckpointTurns("another node", rpc, () -> now, () -> {}));
+        growLogOfFirstShardTo(DUE_BYTES);
+
+        checkpointer.poll();
+
+        assertThat(checkpointer.isPending(0)).as("a checkpoint without a turn").isFalse();
+        assertThat(questions).hasSize(1);
+        return questions.get(0);
+    }
+
+    private void growLogOfFirstShardTo(int bytes) {
+        cluster.store(0).put(keyInFirstShard(), Bytes.copyOf(new byte[DUE_BYTES]));
+        Awaitility.await().atMost(PATIENCE).until(() -> groups.get(0).status().bytesSinceCheckpoint() >= bytes);
+    }
+
+    private Bytes keyInFirstShard() {
+        return IntStream.iterate(0, i -> i + 1)
                 .mapToObj(i -> Bytes.utf8("key-" + i))
                 .filter(candidate -> cluster.shardOf(candidate) == 0)
                 .findFirst()
                 .orElseThrow();
+    }
+
+    @Test
+    void anOnlyVoterReclaimsSpaceWithACheckpointThatSharesNoFiles() throws InterruptedException {
+        ReplicaGroup group = groups.get(0);
+        Bytes key = keyInFirstShard();
         // The deleted value is large enough that the policy under test reclaims its space. The value is too small to
         // trigger the node's built-in checkpointer.
         CheckpointPolicy policy = new CheckpointPolicy(1 << 20, 1.0, CheckpointPolicy.DEFAULT_LOG_LIMIT_BYTES, 2);
