@@ -3,6 +3,7 @@ package io.elastickv.rocksdb.internal.db;
 import io.elastickv.embedded.internal.heap.HeapAccount;
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.heap.HeapUse;
+import java.lang.ref.ReferenceQueue;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class SlotDigests {
     private final HeapAccount memory;
     private final Set<SlotDigest> all = ConcurrentHashMap.newKeySet();
+    private final ReferenceQueue<DigestRecords> collected = new ReferenceQueue<>();
 
     SlotDigests(long maxBytes) {
         memory = HeapAccount.open(HeapUse.CACHES, maxBytes);
@@ -31,9 +33,18 @@ public final class SlotDigests {
         if (!memory.allows(bytes() + bytes() / 16)) {
             return null;
         }
-        SlotDigest digest = new SlotDigest(this);
+        SlotDigest digest = new SlotDigest(this, collected);
         all.add(digest);
         return digest;
+    }
+
+    /**
+     * Removes from the account the digests that the garbage collector has cleared. Must be called every few seconds.
+     */
+    public void dropCollected() {
+        while (collected.poll() instanceof SlotDigest digest) {
+            digest.drop();
+        }
     }
 
     public long bytes() {

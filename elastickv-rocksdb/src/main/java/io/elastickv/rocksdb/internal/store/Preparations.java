@@ -118,7 +118,11 @@ final class Preparations implements DiskAccess {
     private static boolean install(SlotState slot, SlotDigest digest) {
         slot.dropDigest();
         slot.digest = digest;
-        return slot.hasDigest();
+        if (digest.isDropped()) {
+            return false;
+        }
+        slot.digestMisses = 0;
+        return true;
     }
 
     @Override

@@ -353,6 +353,7 @@ public final class RocksStore implements ShardStore {
         try {
             if (database != null) {
                 preparations.forgetUnusedRemovals();
+                contents.node.digests.dropCollected();
                 upkeep.review(database);
                 expired.advance();
             }

@@ -79,7 +79,7 @@ final class SlotState {
     @Nullable
     SlotDigest digest;
 
-    /** How often a write had to wait for the disk because the slot had no digest. */
+    /** How often a write had to wait for the disk since the slot last had a digest. */
     int digestMisses;
 
     /** The ranges that are about to be deleted, and that have not changed since they were counted. */

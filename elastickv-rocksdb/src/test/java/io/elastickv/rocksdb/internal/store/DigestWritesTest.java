@@ -71,6 +71,22 @@ class DigestWritesTest {
     }
 
     @Test
+    void aDigestThatTheCollectorHasClearedIsUncountedAndReadAgain() {
+        for (int round = 0; round < 3; round++) {
+            store.contents.locked(() -> store.contents.slot(SLOT).digest).enqueue();
+            store.compact();
+            assertThat(disk.node.digests.bytes()).isZero();
+            put(store, 0, KEYS, 2);
+
+            store.disk().prepareWrite(SLOT, key(0));
+            store.disk().prepareWrite(SLOT, key(1));
+
+            assertThat(disk.node.digests.bytes()).isPositive();
+            DiskFixture.assertHolds(store, KEYS, 2);
+        }
+    }
+
+    @Test
     void theKeysOfADeletedRangeCountAsNew() {
         store.contents.update(() -> store.removeRange(SLOT, new KeyInterval(key(10), key(KEYS))));
 
