@@ -23,17 +23,20 @@ final class QueuedAcquisitions {
     private final ShardStateMachine machine;
     private final Queue<Runnable> proposals = new ArrayDeque<>();
     private long dueNanos;
+    private long releasedNanos;
     private boolean alarmSet;
 
     QueuedAcquisitions(EventLoop loop, ShardStateMachine machine) {
         this.loop = loop;
         this.machine = machine;
         this.dueNanos = loop.nowNanos() - BUSY_NANOS;
+        this.releasedNanos = dueNanos;
     }
 
     boolean mayDelay(Command command) {
         return command instanceof CoordinationCommand.Acquire acquire
                 && acquire.waits()
+                && loop.nowNanos() - releasedNanos < BUSY_NANOS
                 && proposals.size() < MAX_REQUESTS
                 && machine.system().leases.countWaiters(acquire.name()) >= MIN_WAITERS;
     }
@@ -51,8 +54,15 @@ final class QueuedAcquisitions {
         setAlarm();
     }
 
-    /** Proposes the delayed requests in the order of their arrival. */
-    void proposeAll() {
+    /** Proposes the delayed requests, so that they precede the given command and share its commit. */
+    void proposeBefore(Command command) {
+        if (command instanceof CoordinationCommand.Release) {
+            releasedNanos = loop.nowNanos();
+        }
+        proposeAll();
+    }
+
+    private void proposeAll() {
         for (Runnable next = proposals.poll(); next != null; next = proposals.poll()) {
             next.run();
         }

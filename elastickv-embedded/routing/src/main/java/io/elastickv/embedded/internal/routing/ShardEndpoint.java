@@ -151,7 +151,7 @@ public final class ShardEndpoint {
         if (acquisitions.mayDelay(command) && group.status().role() == Role.LEADER) {
             acquisitions.delay(() -> writeNow(envelope, command, terms, reply));
         } else {
-            acquisitions.proposeAll();
+            acquisitions.proposeBefore(command);
             writeNow(envelope, command, terms, reply);
         }
     }

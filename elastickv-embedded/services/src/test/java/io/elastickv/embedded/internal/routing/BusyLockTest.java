@@ -38,6 +38,8 @@ final class BusyLockTest {
         node.store.blocking().put(KEY, Bytes.utf8("opens the client session"));
         node.clock.follow(nanos::get);
 
+        assertThat(acquire(9, true).join()).isPositive();
+        release(9);
         assertThat(acquire(1, true).join()).isPositive();
         assertThat(acquire(2, true).join()).isEqualTo(Ticket.WAITING);
         assertThat(acquire(3, true).join()).isEqualTo(Ticket.WAITING);
@@ -96,6 +98,13 @@ final class BusyLockTest {
         nanos.set(10_000_000);
 
         assertThat(fourth.join()).isEqualTo(Ticket.WAITING);
+    }
+
+    @Test
+    void aRequestIsNotDelayedIfNothingHasBeenReleasedRecently() {
+        nanos.set(100_000_000);
+
+        assertThat(acquire(4, true).join()).isEqualTo(Ticket.WAITING);
     }
 
     @Test
