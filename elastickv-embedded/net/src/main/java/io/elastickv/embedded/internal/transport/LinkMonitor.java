@@ -263,8 +263,9 @@ public final class LinkMonitor {
             }
             long incarnation = link.incarnation;
             long heard = link.heardNanos;
-            boolean reachable =
-                    heard >= 0 && now - link.contact.silentSince(heard, now) <= ring.timeoutNanos(link.contact, heard);
+            boolean reachable = !link.contact.isLost()
+                    && heard >= 0
+                    && now - link.contact.silentSince(heard, now) <= ring.timeoutNanos(link.contact, heard);
             link.reachable = reachable;
             Peer peer = peers.computeIfAbsent(name, n -> new Peer(link));
             if (peer.reachable && (!reachable || peer.link != link || peer.incarnation != incarnation)) {
@@ -275,6 +276,7 @@ public final class LinkMonitor {
                 ring.remove(name, now);
                 notifyListener(name, false, reachable ? "restarted or moved" : "silent");
                 if (!reachable) {
+                    link.contact.lose();
                     link.abandonPending();
                     if (link.isSending()) {
                         // The sender thread is blocked in a write to the silent peer. Close the connection to end the

@@ -39,6 +39,7 @@ public final class WatchRing {
     public static final class Contact {
         private volatile boolean asked;
         private volatile boolean pinged;
+        private volatile boolean lost;
         private volatile double slowdown = 1;
         private volatile long slowdownNanos;
         private boolean rests;
@@ -53,10 +54,20 @@ public final class WatchRing {
 
         /** Records that a frame has arrived. May be called on any thread. */
         public void hear() {
-            if (asked || pinged) {
+            if (asked || pinged || lost) {
                 asked = false;
                 pinged = false;
+                lost = false;
             }
+        }
+
+        /** Keeps the peer unreachable until its next frame, even if the timeout grows in the meantime. */
+        void lose() {
+            lost = true;
+        }
+
+        boolean isLost() {
+            return lost;
         }
 
         /** Returns the time from which the peer's silence counts, given the time of the peer's last frame. */

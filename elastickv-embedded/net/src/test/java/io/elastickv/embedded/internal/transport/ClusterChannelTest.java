@@ -189,6 +189,30 @@ class ClusterChannelTest {
     }
 
     @Test
+    void aLongerTimeoutDoesNotBringBackALostPeer() throws Exception {
+        Slowdown slowdown = new Slowdown();
+        List<PeerAddress> addresses = TestNode.addresses(2);
+        ChannelConfig.Timeouts timeouts = TestNode.unreachableAfter(Duration.ofMillis(600));
+        TestNode survivor = start(TestNode.config("n1", addresses.get(0), addresses)
+                .timeouts(timeouts)
+                .slowdown(slowdown));
+        start(TestNode.config("n2", addresses.get(1), addresses).timeouts(timeouts));
+        awaitConnected(nodes);
+        Link link = survivor.channel.links().named("n2");
+        network.partition("n2");
+        await().until(() -> !link.reachable);
+
+        Slowdown.Meter loop = slowdown.newMeter();
+        for (int i = 0; i < 100; i++) {
+            loop.record(seconds(1), seconds(i));
+        }
+
+        await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(3)).until(() -> !link.reachable);
+        network.heal();
+        await().atMost(Duration.ofSeconds(30)).until(() -> link.reachable);
+    }
+
+    @Test
     void threeNodesStartedAtOnceReachOneAnotherAndShareAView() throws Exception {
         long start = System.nanoTime();
         startCluster(3);
