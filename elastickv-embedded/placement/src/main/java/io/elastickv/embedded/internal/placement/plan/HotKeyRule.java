@@ -81,7 +81,10 @@ final class HotKeyRule extends PlanRule {
         for (RelievedKey relieved : shards.state(shard).relieved()) {
             double share = 0;
             for (HotKey key : shards.load(shard).hotKeys()) {
-                if (key.slot() == relieved.slot() && key.key().equals(relieved.key())) {
+                // The driver of an older release takes a queue or a lock for a key, and may have relieved it.
+                if (key.kind() == HotKey.Kind.KEY
+                        && key.slot() == relieved.slot()
+                        && key.key().equals(relieved.key())) {
                     share = share(shard, key);
                 }
             }

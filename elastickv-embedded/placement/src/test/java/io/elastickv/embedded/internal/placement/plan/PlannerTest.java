@@ -426,6 +426,15 @@ final class PlannerTest {
         assertThat(operations()).containsExactly(new Operation.EndRelief(1, 1, 101, Bytes.utf8("k")));
     }
 
+    @Test
+    void theReliefThatAnOlderDriverGaveToAQueueEnds() {
+        nodes("a", "b", "c");
+        shardWithRelievedKey();
+        load(1, 100, 4900, 100);
+        withHotKey(0.9, HotKey.Kind.QUEUE);
+        assertThat(operations()).containsExactly(new Operation.EndRelief(1, 1, 101, Bytes.utf8("k")));
+    }
+
     /**
      * Only the reads of a hot key are spread over the replicas. The key's writes still go to the leader, so the
      * leader's node stays busy and must not lead additional shards.
