@@ -240,6 +240,11 @@ final class DriverHost implements AutoCloseable {
         }
     }
 
+    /** Returns whether the driver can move to another node without disturbing the scaling. Thread-safe. */
+    boolean mayMove() {
+        return scaling == null || !scaling.isTiming();
+    }
+
     /** Requests new nodes or drains existing nodes if the scaling policy calls for it. */
     private void scale() throws CatalogException {
         long now = clock.getAsLong();

@@ -192,7 +192,7 @@ public final class NodePlacement implements AutoCloseable {
 
     /** Schedules the periodic tasks on the node's control thread. */
     public void begin(NodeThreads threads, NodeLoops loops, Map<String, String> ownAttributes) {
-        PaceWatch pace = new PaceWatch(context, loops.delays(), reports, ownAttributes, notifyPeers);
+        PaceWatch pace = new PaceWatch(context, loops.delays(), reports, ownAttributes, notifyPeers, driver::mayMove);
         threads.every(PaceWatch.TICK_MILLIS, () -> pace.tick(catalog.state()));
         threads.everyUnlessIdle(REPORT_MILLIS, reports::report);
         threads.everyUnlessIdle(NEW_REPLICAS_MILLIS, () -> reports.reportIfNew(shards.keySet()));

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.placement;
 
-import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Pace;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -15,10 +14,10 @@ import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.LoopDelays;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,31 +32,39 @@ final class PaceWatch {
     private static final Logger LOG = LoggerFactory.getLogger(PaceWatch.class);
     private static final PlanSettings.Balance BALANCE = PlanSettings.DEFAULT.balance();
 
+    /** Limits how often the driver moves, because a new driver needs seconds to collect the load reports. */
+    private static final long DRIVER_STAYS_NANOS = 30_000_000_000L;
+
     private final NodeContext context;
     private final Peers peers;
     private final List<LoopDelays> loops;
     private final Reports reports;
     private final Map<String, String> ownAttributes;
     private final Runnable notifyPeers;
-    /** Limits how often the driver moves, because a new driver needs seconds to collect the load reports. */
-    private final OncePerInterval driverMoves = new OncePerInterval(Duration.ofSeconds(30));
+    private final BooleanSupplier driverMayMove;
 
     private Slowness slowness = new Slowness();
     private long sampledNanos;
+
+    /** The last time at which this node did not run the driver, or tried to pass the driver on. */
+    private long driverSinceNanos;
 
     PaceWatch(
             NodeContext context,
             List<LoopDelays> loops,
             Reports reports,
             Map<String, String> ownAttributes,
-            Runnable notifyPeers) {
+            Runnable notifyPeers,
+            BooleanSupplier driverMayMove) {
         this.context = context;
         this.peers = context.peers();
         this.loops = loops;
         this.reports = reports;
         this.ownAttributes = ownAttributes;
         this.notifyPeers = notifyPeers;
+        this.driverMayMove = driverMayMove;
         this.sampledNanos = context.config().environment().nanoTime();
+        this.driverSinceNanos = sampledNanos;
     }
 
     void tick(CatalogState catalog) {
@@ -99,14 +106,21 @@ final class PaceWatch {
      */
     private void relieveOfDriver(LoadReport report, List<String> others, CatalogState catalog) {
         ShardHost host = context.hosts().get(Catalog.GROUP);
-        if (host == null || !host.isLeader() || !(report.utilization() >= BALANCE.scarce())) {
+        if (host == null || !host.isLeader()) {
+            driverSinceNanos = sampledNanos;
+            return;
+        }
+        if (sampledNanos - driverSinceNanos < DRIVER_STAYS_NANOS
+                || !(report.utilization() >= BALANCE.scarce())
+                || !driverMayMove.getAsBoolean()) {
             return;
         }
         List<String> roomy = successors(others, catalog).stream()
                 .filter(node ->
                         Stream.ofNullable(peers.pace(node)).anyMatch(pace -> pace.usePercent() <= 100 * BALANCE.room()))
                 .toList();
-        if (!roomy.isEmpty() && driverMoves.tryAcquire(sampledNanos)) {
+        if (!roomy.isEmpty()) {
+            driverSinceNanos = sampledNanos;
             handOver(List.of(host), roomy);
         }
     }

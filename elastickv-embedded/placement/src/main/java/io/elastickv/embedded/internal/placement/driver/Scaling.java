@@ -51,6 +51,11 @@ public final class Scaling {
 
         /** The memory to pass to the first decision. */
         public static final Memory NONE = new Memory(NOT, NOT, NOT, NOT);
+
+        /** Returns whether a later decision could differ without this memory. */
+        boolean isTiming(ScalingPolicy policy, long now) {
+            return highSinceMillis != NOT || lowSinceMillis != NOT || within(policy.cooldown(), changedMillis, now);
+        }
     }
 
     /**

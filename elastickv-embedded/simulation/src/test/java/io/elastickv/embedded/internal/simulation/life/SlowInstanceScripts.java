@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.NodeProvisioner;
+import io.elastickv.api.ScalingPolicy;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.time.Duration;
@@ -180,6 +182,42 @@ interface SlowInstanceScripts {
 
             assertThat(TimedFleet.groupsLedBy(saturated)).isNotEmpty().doesNotContain(Catalog.GROUP);
             assertThat(fleet.warnings()).isEmpty();
+
+            Instance successor = fleet.leaderOf(Catalog.GROUP);
+            successor.throttle(MILLI);
+            life.pass(10 * SECOND);
+            assertThat(TimedFleet.groupsLedBy(successor)).contains(Catalog.GROUP);
+            life.pass(25 * SECOND);
+            assertThat(TimedFleet.groupsLedBy(successor)).doesNotContain(Catalog.GROUP);
+        });
+    }
+
+    @Test
+    default void aSaturatedNodeKeepsThePlacementDriverWhileRequestedNodesAreStarting() {
+        script(life -> {
+            List<Integer> requests = new ArrayList<>();
+            NodeProvisioner provisioner = new NodeProvisioner() {
+                @Override
+                public void addNodes(int count, String reason) {
+                    requests.add(count);
+                }
+
+                @Override
+                public void nodeReleased(String node) {}
+            };
+            Duration hour = Duration.ofHours(1);
+            life.settings =
+                    builder -> builder.scaling(ScalingPolicy.of(1_000, 5, 10).withTimes(hour, hour, hour), provisioner);
+            TimedFleet fleet = new TimedFleet(life, 3, 6, false, MeetingPlaceWait.WHEN_ALONE);
+            assertThat(requests).isNotEmpty();
+            requests.clear();
+
+            Instance saturated = fleet.leaderOf(Catalog.GROUP);
+            saturated.throttle(MILLI);
+            life.pass(40 * SECOND);
+
+            assertThat(TimedFleet.groupsLedBy(saturated)).contains(Catalog.GROUP);
+            assertThat(requests).isEmpty();
         });
     }
 
