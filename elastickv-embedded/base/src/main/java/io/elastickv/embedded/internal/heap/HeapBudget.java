@@ -143,8 +143,9 @@ public final class HeapBudget {
     }
 
     long shareOf(HeapUse use, long ownClaimBytes) {
-        // Garbage must neither evict entries nor refuse writes.
-        long room = use == HeapUse.CACHES || use == HeapUse.REQUESTS ? roomBytes : burstRoomBytes;
+        // Garbage must neither evict entries nor refuse writes or transactions.
+        long room =
+                use == HeapUse.CACHES || use == HeapUse.REQUESTS || use == HeapUse.CLIENTS ? roomBytes : burstRoomBytes;
         return Math.max(leastShareBytes, (room - claimedBytes.get() + ownClaimBytes) / 3 * 2 / use.copies);
     }
 

@@ -205,6 +205,17 @@ class HeapBudgetTest {
     }
 
     @Test
+    void garbageDoesNotLimitTheTransactionsOfClients() {
+        application = 50 * MIB;
+        garbage = 800 * MIB;
+        HeapAccount clients = open(HeapUse.CLIENTS);
+
+        tick();
+
+        assertThat(clients.limit()).isEqualTo(clients.maxBytes());
+    }
+
+    @Test
     void memoryThatTheApplicationHasReleasedIsFoundBeforeCachesGiveWay() {
         application = 600 * MIB;
         collector.run(true);
