@@ -354,7 +354,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     /** Runs a task in the background, or on the calling thread if the node is closing. */
     void later(Runnable task) {
         if (!Tasks.tryExecute(background, task, "the node is closing")) {
-            task.run(); // The old state must be freed even when the node is closing.
+            task.run(); // States and files must be freed even when the node is closing.
         }
     }
 

@@ -456,7 +456,7 @@ final class SnapshotFetch {
             host.ended(this);
         }
         if (rest != null) {
-            background(() -> abandon(rest));
+            replica.later(() -> abandon(rest));
         }
         if (told == null) {
             return;

@@ -321,14 +321,14 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aReplicaThatIsClosedStopsFetching() {
+    void aReplicaThatIsClosedStopsFetchingAndLeavesNoFiles() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(300, 10);
         leader.checkpoint();
         int[] reads = {0};
         fixture.onRead = () -> {
-            if (++reads[0] == 3) {
+            if (++reads[0] == 9) {
                 follower.checkpoints.close();
             }
         };
@@ -336,5 +336,6 @@ class SnapshotTransferTest {
         follower.checkpoints.fetch("leader", 1, end);
         fixture.run(60 * SECOND);
         assertThat(end.failure).hasMessageContaining("closing");
+        assertThat(follower.files.files()).isEmpty();
     }
 }
