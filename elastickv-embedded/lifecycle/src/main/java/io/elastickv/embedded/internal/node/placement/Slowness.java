@@ -47,6 +47,14 @@ final class Slowness {
         long of(Pace pace) {
             return figure.applyAsLong(pace);
         }
+
+        /**
+         * Returns the delay above which a node is much slower than the other node. The other node's stalls lengthen the
+         * round trips to that node, but may be missing from that node's own round trips, which begin while it runs.
+         */
+        long limitBeside(Pace other) {
+            return FACTOR * (of(other) + (this == ROUND_TRIP ? Math.max(0, other.stallNanos()) : 0)) + marginNanos;
+        }
     }
 
     private final Deque<Pace> window = new ArrayDeque<>();
@@ -110,7 +118,7 @@ final class Slowness {
         long nanos = delay.of(own) * (slow ? 2 : 1); // A node recovers only below half of the threshold.
         List<Pace> known = others.stream().filter(other -> delay.of(other) >= 0).toList();
         List<Pace> faster = known.stream()
-                .filter(other -> !other.slow() && nanos > FACTOR * delay.of(other) + delay.marginNanos)
+                .filter(other -> !other.slow() && nanos > delay.limitBeside(other))
                 .filter(other -> !saturated || other.usePercent() <= 100 * BALANCE.room())
                 .toList();
         if (2 * faster.size() <= known.size() + 1) {

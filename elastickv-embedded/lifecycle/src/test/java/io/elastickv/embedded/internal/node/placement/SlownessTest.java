@@ -35,6 +35,15 @@ final class SlownessTest {
     }
 
     @Test
+    void anIdleNodeIsNotSlowBecauseThrottledNodesAnswerLate() {
+        Pace throttled = new Pace(15_000_000, 3_000_000, Pace.UNKNOWN, 100, 100, false);
+        assertThat(secondsUntil(true, pace(39, 20, 0), throttled, throttled, throttled, FAST))
+                .isEqualTo(NEVER);
+        assertThat(secondsUntil(true, pace(100, 20, 0), throttled, throttled, throttled, FAST))
+                .isEqualTo(7);
+    }
+
+    @Test
     void shortDelaysDoNotCount() {
         for (int second = 0; second < 100; second++) {
             assertThat(slowness.next(second % 10 < 6 ? FAST : LATE, List.of(FAST, FAST))
