@@ -61,6 +61,12 @@ public interface NodeFiles {
     interface NodeFile extends Closeable {
 
         /**
+         * The writer of a large file syncs the file whenever it has written this many bytes. A sync of the Raft log can
+         * wait for all data that the same disk is writing, so a larger step would delay the application's writes.
+         */
+        long SYNC_STEP_BYTES = 2L << 20;
+
+        /**
          * Reads bytes into {@code target}, and returns their number, or -1 if {@code position} is at or past the end of
          * the file.
          */

@@ -29,6 +29,7 @@ public final class BackupWriter implements AutoCloseable {
     private final NodeFile file;
     private final BackupEncoder encoder;
     private long position;
+    private long synced;
     private boolean done;
 
     private BackupWriter(NodeFiles files, Path target, Path unfinished, NodeFile file, Header header) {
@@ -126,6 +127,10 @@ public final class BackupWriter implements AutoCloseable {
         try {
             for (ByteBuffer piece : pieces) {
                 write(piece);
+            }
+            if (position - synced >= NodeFile.SYNC_STEP_BYTES) {
+                file.force(false);
+                synced = position;
             }
         } catch (IOException e) {
             throw FileProblems.of("writing", unfinished, e);

@@ -11,6 +11,7 @@ import io.elastickv.api.Limits;
 import io.elastickv.embedded.internal.backup.file.BackupFormat.Header;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.files.FaultyFiles.Unsynced;
+import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class BackupFileTest {
@@ -69,6 +71,21 @@ class BackupFileTest {
             return e;
         }
         throw new AssertionError("read as if it were sound");
+    }
+
+    @Test
+    void aLargeBackupIsSyncedInSteps() {
+        AtomicInteger syncs = new AtomicInteger();
+        FaultyFiles files = new FaultyFiles().beforeForce(syncs::incrementAndGet);
+        EntryBlock halfStep = block("key", "x".repeat((int) NodeFile.SYNC_STEP_BYTES / 2));
+
+        try (BackupWriter writer = BackupWriter.create(files, TARGET, UNFINISHED, HEADER)) {
+            for (int i = 0; i < 7; i++) {
+                writer.add(0, halfStep);
+            }
+        }
+
+        assertThat(syncs).hasValue(3);
     }
 
     @Test

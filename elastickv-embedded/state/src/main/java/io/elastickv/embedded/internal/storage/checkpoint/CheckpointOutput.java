@@ -14,12 +14,6 @@ import java.util.zip.CRC32C;
  */
 public final class CheckpointOutput implements EntrySink {
 
-    /**
-     * The number of written bytes after which the file is synced. A single sync at the end of a large file could occupy
-     * the disk for seconds and delay the syncs of the Raft log.
-     */
-    private static final long SYNC_BYTES = 8L << 20;
-
     private final NodeFile file;
     private final byte[] block;
     private final CRC32C blockChecksum = new CRC32C();
@@ -97,11 +91,11 @@ public final class CheckpointOutput implements EntrySink {
     }
 
     /**
-     * Syncs the file if at least {@link #SYNC_BYTES} bytes have been written since the last sync.
+     * Syncs the file if at least {@link NodeFile#SYNC_STEP_BYTES} bytes have been written since the last sync.
      * {@link CheckpointWrite} writes a file in small steps, and calls this method between the steps.
      */
     void syncIfDue() throws IOException {
-        if (position - synced >= SYNC_BYTES) {
+        if (position - synced >= NodeFile.SYNC_STEP_BYTES) {
             file.force(false);
             synced = position;
         }

@@ -38,12 +38,6 @@ public final class StagedCheckpoint {
 
     private static final int VERIFY_BUFFER_BYTES = 256 * 1024;
 
-    /**
-     * The number of received bytes after which a file is synced. Frequent small syncs delay the syncs of the Raft log
-     * less than one large sync does.
-     */
-    private static final long SYNC_BYTES = 8L << 20;
-
     private final CheckpointInventory inventory;
     private final byte[] remoteManifestBytes;
     private final int chunkBytes;
@@ -178,7 +172,7 @@ public final class StagedCheckpoint {
             target.force(true);
             open[file] = null;
             target.close();
-        } else if (unsynced[file] >= SYNC_BYTES) {
+        } else if (unsynced[file] >= NodeFile.SYNC_STEP_BYTES) {
             unsynced[file] = 0;
             target.force(false);
         }
