@@ -242,7 +242,7 @@ final class DriverHost implements AutoCloseable {
 
     /** Returns whether the driver can move to another node without disturbing the scaling. Thread-safe. */
     boolean mayMove() {
-        return scaling == null || !scaling.isTiming();
+        return scaling == null || !scaling.isWaiting();
     }
 
     /** Requests new nodes or drains existing nodes if the scaling policy calls for it. */

@@ -53,7 +53,7 @@ public final class Scaling {
         public static final Memory NONE = new Memory(NOT, NOT, NOT, NOT);
 
         /** Returns whether a later decision could differ without this memory. */
-        boolean isTiming(ScalingPolicy policy, long now) {
+        boolean isWaiting(ScalingPolicy policy, long now) {
             return highSinceMillis != NOT || lowSinceMillis != NOT || within(policy.cooldown(), changedMillis, now);
         }
     }

@@ -43,7 +43,7 @@ public final class ScalingRunner {
     private final long graceMillis;
     private final Set<Long> notified = ConcurrentHashMap.newKeySet();
     private Scaling.Memory memory = Scaling.Memory.NONE;
-    private volatile boolean timing;
+    private volatile boolean waiting;
     private String reason = "";
     private CompletableFuture<@Nullable Void> last = CompletableFuture.completedFuture(null);
 
@@ -63,15 +63,15 @@ public final class ScalingRunner {
     /** Discards the history of decisions. Call this method when the node becomes the leader of the catalog. */
     public void forget() {
         memory = Scaling.Memory.NONE;
-        timing = false;
+        waiting = false;
     }
 
     /**
      * Returns whether the runner is waiting for a time to pass, such as the cooldown after a request for nodes. Another
      * leader of the catalog would not know that time. May be called on any thread.
      */
-    public boolean isTiming() {
-        return timing;
+    public boolean isWaiting() {
+        return waiting;
     }
 
     /** Returns the reason for the latest action, or the reason why no action was taken. */
@@ -132,7 +132,7 @@ public final class ScalingRunner {
                 memory,
                 now);
         memory = decision.memory();
-        timing = memory.isTiming(policy, now);
+        waiting = memory.isWaiting(policy, now);
         reason = decision.reason();
         if (decision.add() > 0) {
             LOG.info("requesting {} more nodes from the application: {}", decision.add(), reason);
