@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.query.CoordinationQuery;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +28,9 @@ final class BusyLockTest {
     private static final byte[] NAME = "{a}lock".getBytes(StandardCharsets.UTF_8);
     private static final int SLOT = KeySlot.of(KEY);
     private static final long SESSION = 7;
+
+    /** The node's clock stands still in these tests, so a delayed request would never end by itself. */
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final AtomicLong nanos = new AtomicLong();
     private StoreFixture node;
@@ -104,11 +108,11 @@ final class BusyLockTest {
     void aRequestIsNotDelayedIfNothingHasBeenReleasedRecently() {
         nanos.set(100_000_000);
 
-        assertThat(acquire(4, true).join()).isEqualTo(Ticket.WAITING);
+        assertThat(acquire(4, true)).succeedsWithin(PATIENCE).isEqualTo(Ticket.WAITING);
     }
 
     @Test
     void aRequestThatDoesNotWaitIsAnsweredAtOnce() {
-        assertThat(acquire(4, false).join()).isEqualTo(Ticket.ABSENT);
+        assertThat(acquire(4, false)).succeedsWithin(PATIENCE).isEqualTo(Ticket.ABSENT);
     }
 }
