@@ -183,7 +183,7 @@ public final class Scaling {
         if (wanted <= count) {
             return nothing(
                     figures() + ", but the policy allows no more than " + policy.maxNodes() + " nodes",
-                    since,
+                    Memory.NOT,
                     Memory.NOT);
         }
         if (now - since < policy.addAfter().toMillis()) {

@@ -69,6 +69,15 @@ class ScalingTest {
     }
 
     @Test
+    void aClusterOfTheMaximumSizeDoesNotWaitForALastingLoad() {
+        decide(nodes(7, 1000));
+        assertThat(memory.isWaiting(POLICY, now)).isTrue();
+
+        decide(nodes(8, 1000));
+        assertThat(memory.isWaiting(POLICY, now)).isFalse();
+    }
+
+    @Test
     void thereAreNeverMoreThanTheMost() {
         decide(nodes(7, 1000));
         assertThat(after(30, nodes(7, 1000)).add()).isEqualTo(1);
