@@ -98,6 +98,9 @@ final class TailCommand implements Callable<Integer> {
     /** The puts per second at full load, by the title of the store. */
     private final Map<String, Samples> capacities = new HashMap<>();
 
+    /** The failed puts of all rounds, including the warm-up, by the title of the store. */
+    private final Map<String, Long> failures = new HashMap<>();
+
     @Override
     public Integer call() throws IOException {
         OptionLimits.check(spec, "--rate", rate, 0, 10_000_000);
@@ -127,7 +130,7 @@ final class TailCommand implements Callable<Integer> {
         if (plot != null) {
             Files.writeString(plot, chart());
         }
-        return 0;
+        return failures.values().stream().anyMatch(failed -> failed > 0) ? 1 : 0;
     }
 
     private Histogram measure(Store store, Path directory) {
@@ -159,6 +162,8 @@ final class TailCommand implements Callable<Integer> {
                 micros.add(Histogram.decodeFromByteBuffer(
                         ByteBuffer.wrap(Base64.getDecoder().decode(encoded)), 0));
             }
+            askAll(cluster, node -> "failed")
+                    .forEach(failed -> failures.merge(store.title, Long.valueOf(failed), Long::sum));
             return micros;
         }
     }
@@ -172,6 +177,12 @@ final class TailCommand implements Callable<Integer> {
     }
 
     private void add(String title, Histogram micros) {
+        System.err.printf(
+                Locale.ROOT,
+                "%s: a p99.9 of %,d and a maximum of %,d microseconds%n",
+                title,
+                micros.getValueAtPercentile(Percentile.P999.rank),
+                micros.getMaxValue());
         for (Percentile percentile : Percentile.values()) {
             results.computeIfAbsent(title, unseen -> new LinkedHashMap<>())
                     .computeIfAbsent(percentile, unseen -> new Samples())
@@ -184,11 +195,13 @@ final class TailCommand implements Callable<Integer> {
         header.add(String.format(Locale.ROOT, "Microseconds at %,d puts per second", rate));
         Stream.of(Percentile.values()).forEach(percentile -> header.add(percentile.title));
         header.add("Capacity, puts/s");
+        header.add("Failed puts");
         MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, header);
         results.forEach((title, figures) -> {
             List<String> row = new ArrayList<>(List.of(title));
             figures.values().forEach(samples -> row.add(samples.toString()));
             row.add(Objects.toString(capacities.get(title), ""));
+            row.add(Objects.toString(failures.get(title), ""));
             table.row(row);
         });
     }

@@ -19,11 +19,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import org.HdrHistogram.Histogram;
 
 /** An application that embeds one node of a store, and writes through that node on behalf of {@link TailCommand}. */
-record TailNodeMain(BiFunction<Bytes, Bytes, CompletableFuture<?>> store, int keys) {
+record TailNodeMain(BiFunction<Bytes, Bytes, CompletableFuture<?>> store, int keys, AtomicLong failed) {
     static final int VALUE_BYTES = 1_000;
     static final int NODES = 3;
 
@@ -33,8 +34,9 @@ record TailNodeMain(BiFunction<Bytes, Bytes, CompletableFuture<?>> store, int ke
     /** Runs the node. The arguments are the store, the member and the number of keys. */
     public static void main(String[] args) {
         ChildJvm.serve(() -> new TailNodeMain(
-                        start(PeersMain.Store.valueOf(args[0]), LocalCluster.Member.parse(args[1])),
-                        Integer.parseInt(args[2]))::execute);
+                start(PeersMain.Store.valueOf(args[0]), LocalCluster.Member.parse(args[1])),
+                Integer.parseInt(args[2]),
+                new AtomicLong())::execute);
     }
 
     private static BiFunction<Bytes, Bytes, CompletableFuture<?>> start(
@@ -70,13 +72,14 @@ record TailNodeMain(BiFunction<Bytes, Bytes, CompletableFuture<?>> store, int ke
             case "saturate" -> saturate(Long.parseLong(request[1]));
             case "schedule" ->
                 schedule(Double.parseDouble(request[1]), Long.parseLong(request[2]), Long.parseLong(request[3]));
+            case "failed" -> failed.get();
             default -> "ready";
         };
     }
 
     /** Writes this node's share of the keys, and returns their number. */
     private int fill(int share) throws InterruptedException {
-        ContenderMain.requireNoFailures(ClosedLoop.complete(
+        failed.addAndGet(ClosedLoop.complete(
                 keys / NODES, IN_FLIGHT, index -> store.apply(Workload.key(index * NODES + share), VALUE)));
         return keys / NODES;
     }
@@ -90,7 +93,7 @@ record TailNodeMain(BiFunction<Bytes, Bytes, CompletableFuture<?>> store, int ke
         ClosedLoop loop = new ClosedLoop(index -> put(), IN_FLIGHT);
         Thread.sleep(millis);
         long succeeded = loop.succeeded();
-        ContenderMain.requireNoFailures(loop.stopAndCountFailed());
+        failed.addAndGet(loop.stopAndCountFailed());
         return 1e3 * (double) succeeded / (double) millis;
     }
 
@@ -100,7 +103,7 @@ record TailNodeMain(BiFunction<Bytes, Bytes, CompletableFuture<?>> store, int ke
         Thread.sleep(settlingMillis);
         loop.takeLatencyMicros();
         Thread.sleep(millis);
-        ContenderMain.requireNoFailures(loop.stopAndCountFailed());
+        failed.addAndGet(loop.stopAndCountFailed());
         Histogram micros = loop.takeLatencyMicros();
         ByteBuffer bytes = ByteBuffer.allocate(micros.getNeededByteBufferCapacity());
         int length = micros.encodeIntoByteBuffer(bytes);

@@ -33,6 +33,7 @@ class TailCommandIT {
                         "--data=" + directory);
 
         assertThat(exitCode).isZero();
+        assertThat(out.toString()).containsPattern("\\| Elastickv .* \\| 0 \\|");
         for (String title : new String[] {"Elastickv", "RheaKV", "Hazelcast", "Floor"}) {
             assertThat(out.toString()).containsPattern("\\| " + title + "( \\| [1-9][^|]*){4} \\|");
             assertThat(plot).content().contains(title);
