@@ -87,6 +87,19 @@ final class PostgresMeetingPlaceIT extends JdbcContract {
         }
     }
 
+    @Test
+    void aWarningThatDoesNotConcernTheStandbyFailsNoCommit() throws IOException, SQLException {
+        MeetingPlace place = open();
+        place.compareAndSet("cluster", null, "first");
+        execute(List.of(
+                "CREATE OR REPLACE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql"
+                        + " AS $$ BEGIN RAISE WARNING 'harmless'; RETURN NEW; END $$",
+                "CREATE TRIGGER warns BEFORE UPDATE ON elastickv_records FOR EACH ROW EXECUTE FUNCTION warn()"));
+
+        assertThat(place.compareAndSet("cluster", place.read("cluster").orElseThrow(), "second"))
+                .isTrue();
+    }
+
     private void assertFailsWhenCanceled(ThrowingCallable call) throws Exception {
         FutureTask<Throwable> failure = new FutureTask<>(() -> catchThrowable(call));
         new Thread(failure).start();

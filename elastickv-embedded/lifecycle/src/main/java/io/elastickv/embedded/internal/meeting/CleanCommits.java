@@ -38,15 +38,32 @@ final class CleanCommits {
         return count;
     }
 
-    /** Rejects every warning other than a notice, because the text is translated and the SQL state is generic. */
+    /** Rejects every warning that may come from the wait for the standby. */
     static void check(PreparedStatement executed) throws SQLException {
         for (SQLWarning warning = executed.getWarnings(); warning != null; warning = warning.getNextWarning()) {
-            if (!"00000".equals(warning.getSQLState())) {
+            if (!"00000".equals(warning.getSQLState()) && mayConcernStandby(warning)) {
                 throw new SQLException(
                         "a commit may not have reached the synchronous standby, because it ended with a warning: "
                                 + warning.getMessage(),
                         warning);
             }
+        }
+    }
+
+    /**
+     * The text of a warning is translated, and its SQL state is generic. The PostgreSQL driver also names the server's
+     * routine that raised the warning. That driver is the application's dependency, so it is called by reflection.
+     */
+    private static boolean mayConcernStandby(SQLWarning warning) {
+        try {
+            Object message =
+                    warning.getClass().getMethod("getServerErrorMessage").invoke(warning);
+            Object routine = message == null
+                    ? null
+                    : message.getClass().getMethod("getRoutine").invoke(message);
+            return !(routine instanceof String name) || name.startsWith("SyncRep");
+        } catch (ReflectiveOperationException e) {
+            return true;
         }
     }
 }
