@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>A backup contains each key with its value and its expiry time. A backup does not contain the version numbers of
- * the keys, so restored keys get new versions.
+ * the keys, so restored keys get new, higher versions.
  *
  * <p>A file system error, such as a full disk, causes an {@link java.io.UncheckedIOException} whose message names the
  * file and suggests a remedy. A timeout that is not positive causes an {@link IllegalArgumentException}.

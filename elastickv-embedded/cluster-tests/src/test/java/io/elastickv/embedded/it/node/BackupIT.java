@@ -399,6 +399,27 @@ class BackupIT {
     }
 
     @Test
+    void importedKeysHaveHigherVersionsThanInTheirFormerCluster() {
+        Path file = directory.resolve("versions");
+        Bytes key = Bytes.utf8("key");
+        long version = 0;
+        try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
+            cluster.store(0).put(key, key);
+            cluster.node(0).backups().exportTo(file, LONG);
+            for (int i = 0; i < 100; i++) {
+                version = cluster.store(0).put(key, key);
+            }
+        }
+        for (int i = 0; i < 2; i++) {
+            try (LocalCluster next = LocalCluster.builder().nodes(1).shards(2).start()) {
+                next.node(0).backups().importFrom(file, ImportMode.INTO_EMPTY, LONG);
+                assertThat(next.store(0).get(key).orElseThrow().version()).isGreaterThan(version);
+                version = next.store(0).put(key, key);
+            }
+        }
+    }
+
+    @Test
     void expiryTimesAreKeptAndTheDeadStayDead() throws Exception {
         Path file = directory.resolve("expiring");
         Optional<KeyInfo> original;

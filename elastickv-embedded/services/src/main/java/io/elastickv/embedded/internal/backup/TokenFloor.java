@@ -6,34 +6,40 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.RestoreMarker;
+import io.elastickv.embedded.internal.command.query.TransactionAnswer;
+import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ensures that the fencing tokens of locks keep increasing after a restore, even if the cluster's clocks show a time
- * before the backup was taken (ADR 0019).
+ * Ensures that the versions of keys and the fencing tokens of locks keep increasing after a restore, even if the
+ * cluster's clocks show a time before the backup was taken (ADR 0019).
  */
 record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFloor.class);
+    private static final long FIRST_LEAD_MILLIS = 10;
+    private static final long VERSION_NANOS = 5_000_000_000L;
 
     /**
      * Tells every shard that a backup from the time {@code millis} is being restored. From then on, each shard issues
-     * fencing tokens that are larger than the tokens issued before the backup. Blocks until every shard has written the
-     * {@link RestoreMarker}.
+     * versions and fencing tokens that are larger than all that were issued before the backup or before this call.
+     * Blocks until every shard has written the {@link RestoreMarker}.
      */
     void raise(long millis, long deadlineNanos) {
+        awaitInitialVersion(deadlineNanos);
         if (!hasLocks() && millis <= wallMillis.getAsLong()) {
             return;
         }
         try {
+            long floorMillis = Math.max(millis, wallMillis.getAsLong());
             for (int slot = 0; slot < KeySlot.COUNT; ) {
-                RestoreMarker marker = new RestoreMarker(slot, millis);
-                CommandResult result = store.until(deadlineNanos).await(false, here -> here.write(marker));
-                slot = ((CommandResult.Covered) result).lastSlot() + 1;
+                slot = raiseShard(store.until(deadlineNanos), slot, floorMillis) + 1;
             }
         } catch (ElastickvException e) {
             if (hasLocks()) {
@@ -44,6 +50,33 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
                             + " advanced to that time. New fencing tokens may be lower than tokens issued before"
                             + " the backup, so do not use fencing tokens before {}",
                     Instant.ofEpochMilli(millis));
+        }
+    }
+
+    /** A cluster that has just formed needs a moment to determine its version. */
+    private void awaitInitialVersion(long deadlineNanos) {
+        try {
+            store.until(store.nanoTime() + Math.min(VERSION_NANOS, (deadlineNanos - store.nanoTime()) / 4))
+                    .await(false, here -> here.whenActive(ClusterFeature.LOCKS));
+        } catch (ElastickvException e) {
+            LOG.debug("the import cannot raise the versions, because a member may run release 0.0.1", e);
+        }
+    }
+
+    /**
+     * Returns the last slot of the raised range. A marker has an effect only if its time is ahead of the shard's clock,
+     * so the marker is repeated with a growing lead until the shard's version has passed the floor.
+     */
+    private int raiseShard(Store timed, int slot, long floorMillis) {
+        for (long leadMillis = FIRST_LEAD_MILLIS; ; leadMillis *= 2) {
+            RestoreMarker marker = new RestoreMarker(slot, Math.max(floorMillis, wallMillis.getAsLong() + leadMillis));
+            int lastSlot = ((CommandResult.Covered) timed.await(false, here -> here.write(marker))).lastSlot();
+            TransactionQuery query = new TransactionQuery.Observe(lastSlot, List.of(), false, false);
+            if (timed.await(false, here -> here.read(query, TransactionAnswer.Observed.class))
+                            .version()
+                    >= TimeUnit.MILLISECONDS.toMicros(floorMillis)) {
+                return lastSlot;
+            }
         }
     }
 
