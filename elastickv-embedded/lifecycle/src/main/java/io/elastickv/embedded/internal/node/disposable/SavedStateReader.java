@@ -188,14 +188,19 @@ public final class SavedStateReader {
         BackupWriter.checkAbsent(NodeFiles.system(), target);
         for (int attempt = 1; ; attempt++) {
             SavedStateReader reader = new SavedStateReader(place);
-            Saved state = reader.find(takenAt);
+            Saved state = null;
             try {
+                state = reader.find(takenAt);
                 return reader.write(state, target);
             } catch (IOException e) {
-                if (attempt == ATTEMPTS || isStillKept(place, state)) {
+                boolean wasReplaced = state != null
+                        ? !isStillKept(place, state)
+                        : e instanceof DamagedLogException damage
+                                && LogExport.open(place).log().hasDropped(damage);
+                if (attempt == ATTEMPTS || !wasReplaced) {
                     throw e;
                 }
-                LOG.info("the cluster has replaced the state of {}, so the export starts again", state.takenAt);
+                LOG.info("the cluster has replaced a part of the state, so the export starts again");
             }
         }
     }
@@ -222,10 +227,9 @@ public final class SavedStateReader {
         if (time == null) {
             return newest;
         }
-        return states.stream()
-                .filter(state -> state.takenAt.equals(time))
-                .findFirst()
-                .or(() -> between(time, newest))
+        Optional<Saved> listed =
+                states.stream().filter(state -> state.takenAt.equals(time)).findFirst();
+        return (listed.isPresent() ? listed : between(time, newest))
                 .orElseThrow(() -> ApiMapping.invalid("the meeting place has no state of " + time
                         + "; choose a listed state or a past time within "
                         + spans().stream()
@@ -235,7 +239,7 @@ public final class SavedStateReader {
                         + ", or omit the time to export the newest state"));
     }
 
-    private Optional<Saved> between(Instant time, Saved newest) {
+    private Optional<Saved> between(Instant time, Saved newest) throws IOException {
         if (!usesLog
                 || time.isBefore(Instant.EPOCH)
                 || (time.isAfter(newest.takenAt)

@@ -71,7 +71,7 @@ public final class GroupReplay implements AutoCloseable {
             if (!host.hasFileRoom(runs.bytes() + 2L * items.length)) {
                 runs.discard();
             }
-            runs.add(items, Long.MAX_VALUE);
+            runs.add(items);
             if (runs.endsWithCut && batches.nextSegment() < point.endSegment()) {
                 host.onReached(new RestorePoint(point.base(), batches.nextSegment(), runs.millis));
             }

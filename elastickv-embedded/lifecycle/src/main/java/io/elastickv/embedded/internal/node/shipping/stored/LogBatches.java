@@ -13,7 +13,12 @@ final class LogBatches {
     private long nextSegment;
 
     LogBatches(ShippedLog log, RestorePoint point, Downloads downloads, Executor readers) {
-        this.nextSegment = point.base().firstSegment();
+        this(log, point.base().firstSegment(), point, downloads, readers);
+    }
+
+    /** Begins at a later segment than the base. */
+    LogBatches(ShippedLog log, long firstSegment, RestorePoint point, Downloads downloads, Executor readers) {
+        this.nextSegment = firstSegment;
         this.segments = new ReadAhead<>(
                 downloads.environment(),
                 readers,

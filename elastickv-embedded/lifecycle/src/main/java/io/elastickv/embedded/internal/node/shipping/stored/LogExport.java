@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 public final class LogExport {
     private static final Logger LOG = LoggerFactory.getLogger(LogExport.class);
 
-    /** The last cut between two states that is not later than {@code untilMillis}. Both states have the same base. */
-    public record Moment(RestorePoint first, RestorePoint last, long untilMillis) {
+    /** The state that follows {@code first} after a number of cuts, or else {@code last}. Both have the same base. */
+    public record Moment(RestorePoint first, RestorePoint last, long cuts) {
         /** Returns the moment of a known state. */
         public static Moment of(RestorePoint point) {
             return new Moment(point, point, Long.MAX_VALUE);
@@ -65,7 +65,7 @@ public final class LogExport {
             if (readable) {
                 long from = continues
                         ? spans.remove(spans.size() - 1).fromMillis
-                        : period.first().millis();
+                        : Math.min(period.first().millis(), period.last().millis()); // A clock may have been ahead.
                 spans.add(new Span(from, period.last().millis()));
             }
             continues = readable && period.continued();
@@ -74,11 +74,17 @@ public final class LogExport {
     }
 
     /** Returns the state that the cluster had at a time, if the log covers that time. */
-    public Optional<Moment> at(long millis) {
-        return log.head.history.periods().stream()
-                .filter(period -> period.first().millis() <= millis && millis <= period.untilMillis())
-                .reduce((older, newer) -> newer)
-                .map(period -> new Moment(period.first(), period.last(), millis));
+    public Optional<Moment> at(long millis) throws IOException {
+        ExecutorService readers = newReaders();
+        try {
+            return new MomentSearch(log, millis, readers).run();
+        } finally {
+            readers.shutdownNow();
+        }
+    }
+
+    private static ExecutorService newReaders() {
+        return Environment.SYSTEM.newPool("elastickv-export", Environment.UNBOUNDED);
     }
 
     /** Returns whether the log still keeps the streams of a moment that was found in an earlier head. */
@@ -126,7 +132,7 @@ public final class LogExport {
         List<Integer> shards = base.streams().keySet().stream()
                 .filter(group -> group != Catalog.GROUP)
                 .toList();
-        ExecutorService readers = Environment.SYSTEM.newPool("elastickv-export", Environment.UNBOUNDED);
+        ExecutorService readers = newReaders();
         try (ExportStorage storage = new ExportStorage();
                 LogReplay replay = new LogReplay(Environment.SYSTEM, readers, scratch.resolve("checkpoint"), storage);
                 OfflineExport export = new OfflineExport(scratch.resolve("spool"))) {
@@ -136,10 +142,12 @@ public final class LogExport {
             }
             RunFiles runs = new RunFiles(scratch, moment.first.millis(), group -> true);
             LogBatches batches = new LogBatches(log, point, downloads, readers);
+            while (batches.nextSegment() < moment.first.endSegment()) {
+                runs.add(batches.next());
+            }
+            runs.cutsLeft = moment.cuts;
             while (batches.hasNext() && !runs.hasEnded) {
-                // The snapshots need all batches up to the first state, even if a clock was set back.
-                long until = batches.nextSegment() < moment.first.endSegment() ? Long.MAX_VALUE : moment.untilMillis;
-                runs.add(batches.next(), until);
+                runs.add(batches.next());
             }
             for (int shard : shards) {
                 try {

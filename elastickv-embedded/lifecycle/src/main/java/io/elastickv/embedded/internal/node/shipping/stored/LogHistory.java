@@ -3,7 +3,9 @@ package io.elastickv.embedded.internal.node.shipping.stored;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.heap.HeapBudget;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,6 +14,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -40,6 +43,7 @@ final class LogHistory implements Writable {
     private final Map<String, Long> damage = new TreeMap<>();
 
     private final LogHead head;
+    private final OncePerInterval shortenings = new OncePerInterval(Duration.ofHours(1));
 
     /** The time of the last cut before the present base was begun. */
     private long begunMillis;
@@ -167,7 +171,7 @@ final class LogHistory implements Writable {
         joinShortestPeriods();
         while (closed.size() > (retention.millis() > 0 ? 1 : 0)
                 && (ageOf(closed.stream().map(LogPeriod::closedMillis), nowMillis) >= retention.millis()
-                        || isTooLarge(retention, limits))) {
+                        || isTooLarge(nowMillis, retention, limits))) {
             closed.remove(0);
         }
         if (before == head.retained.size() + closed.size()) {
@@ -213,13 +217,24 @@ final class LogHistory implements Writable {
         }
     }
 
-    private boolean isTooLarge(Retention retention, LogLimits limits) {
+    private boolean isTooLarge(long nowMillis, Retention retention, LogLimits limits) {
         long segments = head.nextSegment - closed.get(0).first().base().firstSegment();
         boolean tooMany = segments > MAX_SEGMENTS || closed.size() > MAX_PERIODS;
         if (!retention.isChosen()) {
             LongSummaryStatistics bytes =
                     closed.stream().mapToLong(LogPeriod::bytes).summaryStatistics();
-            return tooMany || bytes.getSum() > 8 * limits.logBytes() + 2 * bytes.getMax();
+            boolean tooLarge = tooMany || bytes.getSum() > 8 * limits.logBytes() + 2 * bytes.getMax();
+            if (tooLarge
+                    && retention.millis() > 0
+                    && shortenings.tryAcquire(TimeUnit.MILLISECONDS.toNanos(nowMillis))) {
+                LOG.warn(
+                        "the log in the meeting place drops the states before {} early, because heavy writes have made"
+                                + " the log large. To keep every second of the last {} minutes whatever their size, set"
+                                + " the retention explicitly (elastickv.backup.retention)",
+                        Instant.ofEpochMilli(closed.get(0).closedMillis()),
+                        TimeUnit.MILLISECONDS.toMinutes(retention.millis()));
+            }
+            return tooLarge;
         }
         if (tooMany) {
             LOG.warn(

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -53,6 +54,14 @@ public final class LogItems {
             Position.write(out.putByte(CUT).putLong(millis), changed);
             out.putVarint(ended.size()).putEach(ended, group -> out.putVarint(group));
         };
+    }
+
+    static void read(byte[] items, Visitor visitor) throws DamagedLogException {
+        try {
+            read(ByteReader.from(ByteBuffer.wrap(items)), visitor);
+        } catch (MalformedMessageException | BufferUnderflowException e) {
+            throw new DamagedLogException("a batch is malformed", e);
+        }
     }
 
     static void read(ByteReader in, Visitor visitor) {

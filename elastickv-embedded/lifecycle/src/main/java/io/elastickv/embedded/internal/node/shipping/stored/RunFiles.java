@@ -1,16 +1,12 @@
 package io.elastickv.embedded.internal.node.shipping.stored;
 
-import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -41,13 +37,15 @@ final class RunFiles implements LogItems.Visitor {
 
     private final Map<Integer, Long> acceptedLengths = new TreeMap<>();
 
-    private long untilMillis;
+    /** The number of further cuts to accept. */
+    long cutsLeft = Long.MAX_VALUE;
+
     private boolean hasCut;
 
     /** The time of the last accepted cut. */
     long millis;
 
-    /** Whether a cut was too late, so that all further items are ignored. */
+    /** Whether a cut was not accepted, so that all further items are ignored. */
     boolean hasEnded;
 
     /** Whether the files were deleted, so that further items only reveal the splits and the cuts. */
@@ -60,15 +58,10 @@ final class RunFiles implements LogItems.Visitor {
         this.millis = millis;
     }
 
-    /** Appends the runs among some items, up to the last cut that is not later than {@code until}. */
-    void add(byte[] items, long until) throws IOException {
-        untilMillis = until;
+    /** Appends the runs among some items, up to the last accepted cut. */
+    void add(byte[] items) throws IOException {
         hasCut = false;
-        try {
-            LogItems.read(ByteReader.from(ByteBuffer.wrap(items)), this);
-        } catch (MalformedMessageException | BufferUnderflowException e) {
-            throw new DamagedLogException("a batch is malformed", e);
-        }
+        LogItems.read(items, this);
         if (hasCut) {
             write(accepted);
             acceptedLengths.putAll(lengths);
@@ -96,7 +89,7 @@ final class RunFiles implements LogItems.Visitor {
     @Override
     public void cut(long cutMillis, Map<Integer, Position> changed, List<Integer> ended) {
         endsWithCut = true;
-        hasEnded |= cutMillis > untilMillis;
+        hasEnded |= cutsLeft-- <= 0;
         if (!hasEnded) {
             open.forEach((group, runs) ->
                     accepted.computeIfAbsent(group, first -> new ArrayList<>()).addAll(runs));

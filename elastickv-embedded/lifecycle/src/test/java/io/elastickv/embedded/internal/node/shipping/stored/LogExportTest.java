@@ -306,6 +306,30 @@ final class LogExportTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "true, true"})
+    void aClockThatWasBrieflyAheadHidesNoLaterWrite(boolean publishes, boolean restarts) throws IOException {
+        writer.keepHistory();
+        retention = new Retention(1, 1, 6_000_000, true);
+        millis += 600_000;
+        if (restarts) {
+            writer.restart(CLUSTER, Map.of(), true, millis);
+        }
+        put(0, LEFT, "while ahead");
+        if (publishes) {
+            base = writer.beginBase(0);
+            storeSnapshotOf(0);
+            publishWithSnapshotOf(1);
+        }
+        millis -= 598_000;
+        put(0, LEFT, "after the correction");
+        Instant beforeMistake = Instant.ofEpochMilli(millis + 3_000);
+        millis += 5_000;
+        ship(0, write(LEFT, "the mistake"));
+
+        checkExport(place, beforeMistake);
+    }
+
     @Test
     void aLostTailRecordFailsTheExportUnlessAnEarlierTimeIsGiven() throws IOException {
         Instant before = Instant.ofEpochMilli(millis);

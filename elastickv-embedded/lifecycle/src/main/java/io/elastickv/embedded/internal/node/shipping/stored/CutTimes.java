@@ -1,0 +1,125 @@
+package io.elastickv.embedded.internal.node.shipping.stored;
+
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the last cut before a wanted time, although the shipper's clock may have been wrong for a while. Not
+ * thread-safe.
+ *
+ * <p>If the cuts' times step back, either the cuts before the step were ahead, or the cuts after the step were behind.
+ * The cuts that span the shorter time count as wrong, and so do cuts that still lie in the future. A cut that was ahead
+ * is never chosen, but a later cut includes its writes. A cut that was behind gets the time of its predecessor.
+ */
+final class CutTimes {
+    private static final Logger LOG = LoggerFactory.getLogger(CutTimes.class);
+
+    /** A clock that is ahead for longer than this time is taken as correct. */
+    private static final long LONGEST_ERROR_MILLIS = 600_000;
+
+    /** The precision with which times are compared. Closer cuts are not all kept, so that the list stays small. */
+    private static final long PRECISION_MILLIS = 1_000;
+
+    /**
+     * A place in the log.
+     *
+     * @param period the index of the period
+     * @param number the number of cuts since the period's first state
+     */
+    record Cut(int period, long number, long millis) {}
+
+    private final long wantedMillis;
+    private final long nowMillis;
+    private final List<Cut> cuts = new ArrayList<>();
+
+    /** The least time of the newest cuts that all follow the wanted time, or the maximum if there are none. */
+    private long lateSinceMillis = Long.MAX_VALUE;
+
+    CutTimes(long wantedMillis, long nowMillis) {
+        this.wantedMillis = wantedMillis;
+        this.nowMillis = nowMillis;
+    }
+
+    /** Adds the next cut of the log. */
+    void add(Cut cut) {
+        int size = cuts.size();
+        if (size >= 2 && isNeedless(cuts.get(size - 2).millis, cuts.get(size - 1).millis, cut.millis)) {
+            cuts.remove(size - 1);
+        }
+        cuts.add(cut);
+        lateSinceMillis = cut.millis > wantedMillis ? Math.min(lateSinceMillis, cut.millis) : Long.MAX_VALUE;
+    }
+
+    private boolean isNeedless(long before, long millis, long after) {
+        return before <= millis
+                && millis <= after
+                && after - before < PRECISION_MILLIS
+                && (after <= wantedMillis || before > wantedMillis);
+    }
+
+    /** Returns whether the newest cut follows the wanted time. */
+    boolean hasPassed() {
+        return lateSinceMillis != Long.MAX_VALUE;
+    }
+
+    /** Returns whether further cuts are needless. */
+    boolean isSettled() {
+        return hasPassed() && cuts.get(cuts.size() - 1).millis - lateSinceMillis >= LONGEST_ERROR_MILLIS;
+    }
+
+    /** Returns the last cut that is not later than the wanted time. */
+    Optional<Cut> find() {
+        Deque<Cut> trusted = new ArrayDeque<>();
+        for (int i = 0; i < cuts.size(); i++) {
+            Cut cut = cuts.get(i);
+            if (i > 0 && cut.millis < cuts.get(i - 1).millis) {
+                warnIfAmbiguous(trusted.getLast().millis, cut.millis);
+                if (wasAhead(trusted, i)) {
+                    while (!trusted.isEmpty() && trusted.getLast().millis > cut.millis) {
+                        trusted.removeLast();
+                    }
+                }
+            }
+            long millis = trusted.isEmpty() ? cut.millis : Math.max(cut.millis, trusted.getLast().millis);
+            trusted.add(new Cut(cut.period, cut.number, millis));
+        }
+        return trusted.stream().filter(cut -> cut.millis <= wantedMillis).reduce((older, newer) -> newer);
+    }
+
+    /** Compares the spans of the conflicting cuts on both sides of the step back that precedes a cut. */
+    private boolean wasAhead(Deque<Cut> trusted, int index) {
+        long high = trusted.getLast().millis;
+        long low = cuts.get(index).millis;
+        long aheadSince = high;
+        for (Iterator<Cut> earlier = trusted.descendingIterator(); earlier.hasNext(); ) {
+            long millis = earlier.next().millis;
+            if (millis <= low) {
+                break;
+            }
+            aheadSince = millis;
+        }
+        long behindUntil = low;
+        for (int i = index; i < cuts.size() && cuts.get(i).millis < high; i++) {
+            behindUntil = Math.max(behindUntil, cuts.get(i).millis);
+        }
+        return high > nowMillis || high - aheadSince < behindUntil - low;
+    }
+
+    private void warnIfAmbiguous(long high, long low) {
+        if (high - low >= PRECISION_MILLIS && low <= wantedMillis && wantedMillis < high) {
+            LOG.warn(
+                    "the clock of the node that shipped the log went back from {} to {}, so the log has the time {}"
+                            + " twice. The export uses the more plausible one; check the exported data",
+                    Instant.ofEpochMilli(high),
+                    Instant.ofEpochMilli(low),
+                    Instant.ofEpochMilli(wantedMillis));
+        }
+    }
+}
