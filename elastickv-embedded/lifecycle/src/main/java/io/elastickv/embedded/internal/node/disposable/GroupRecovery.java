@@ -158,16 +158,17 @@ final class GroupRecovery {
                 .allMatch(id -> seen.instances.containsKey(id) || seen.dismissed.contains(ReplicaKey.directoryOf(id)));
     }
 
-    private RecoveryPlan plan(ClusterRecord seen, NodeView view, Optional<ShippedLog> found) {
+    private RecoveryPlan plan(ClusterRecord seen, NodeView view, Optional<ShippedLog> found) throws IOException {
         Optional<ShippedLog> own =
                 found.filter(one -> one.damage().isEmpty() && one.cluster().equals(seen.cluster));
         Map<Integer, Position> positions = own.isPresent() ? own.get().positions() : Map.of();
         Map<Integer, EntryId> shipped = new TreeMap<>();
         positions.forEach((group, position) -> shipped.put(group, position.last()));
+        List<SurvivorReport> reports = survivor.survey(new Request(seen.cluster, List.copyOf(seen.dismissed), shipped));
         return new RecoveryPlan(
                 seen,
                 new RecoveryPlan.Evidence(
-                        survivor.survey(new Request(seen.cluster, List.copyOf(seen.dismissed), shipped)),
+                        own.isPresent() ? log.addEndedShards(own.get(), reports) : reports,
                         view.members().values().stream()
                                 .map(ReplicaKey::directoryOf)
                                 .collect(Collectors.toSet()),

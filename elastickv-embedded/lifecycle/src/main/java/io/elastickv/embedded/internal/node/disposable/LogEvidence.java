@@ -2,13 +2,18 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.node.shipping.stored.LogTakenException;
+import io.elastickv.embedded.internal.node.shipping.stored.Position;
+import io.elastickv.embedded.internal.node.shipping.stored.RecentBatches;
 import io.elastickv.embedded.internal.node.shipping.stored.RestorePoint;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLogWriter;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +24,19 @@ import org.slf4j.LoggerFactory;
 final class LogEvidence {
     private static final Logger LOG = LoggerFactory.getLogger(LogEvidence.class);
 
+    private record Search(Map<Integer, Position> positions, Set<Integer> groups) {}
+
     private final LifecycleContext context;
     private final RecordStore records;
     private final Runnable onAnswer;
     private @Nullable RestorePoint newest;
     /** A sentence about the damage of the log, or empty. */
     private String damage = "";
+
+    /** The last search for ended shards, and its result. */
+    private @Nullable Search searched;
+
+    private Set<Integer> ended = Set.of();
 
     /** Creates an instance. {@code onAnswer} runs after each successful access, because no poll runs meanwhile. */
     LogEvidence(LifecycleContext context, RecordStore records, Runnable onAnswer) {
@@ -52,6 +64,30 @@ final class LogEvidence {
         };
         return unlessDamaged(() -> ShippedLogWriter.open(records.place(), context.environment(), authority, false)
                 .log());
+    }
+
+    /**
+     * Adds to the reports the shards whose end the log records. The survivors' copies of the catalog may not show yet
+     * that such a shard was merged away, and its deleted replicas would then count as lost.
+     */
+    List<SurvivorReport> addEndedShards(ShippedLog log, List<SurvivorReport> reports) throws IOException {
+        Set<Integer> unknown = new TreeSet<>();
+        reports.forEach(report -> unknown.addAll(report.committed().keySet()));
+        unknown.removeAll(log.positions().keySet());
+        reports.forEach(report -> {
+            unknown.removeAll(report.replicas().keySet());
+            unknown.removeAll(report.ended());
+        });
+        if (unknown.isEmpty() || log.isCompleteFor(log.cluster())) {
+            return reports;
+        }
+        Search search = new Search(Map.copyOf(log.positions()), unknown);
+        if (!search.equals(searched)) {
+            ended = records.call(() -> new RecentBatches(log, context.environment()).endedAmong(unknown));
+            searched = search;
+            onAnswer.run();
+        }
+        return reports.stream().map(report -> report.withEnded(ended)).toList();
     }
 
     private Optional<ShippedLog> unlessDamaged(Callable<ShippedLog> reading) throws IOException {

@@ -87,6 +87,13 @@ record SurvivorReport(
         return ReplicaKey.directoryOf(id);
     }
 
+    /** Returns a copy that knows of further merged groups. */
+    SurvivorReport withEnded(Set<Integer> groups) {
+        Set<Integer> all = new TreeSet<>(ended);
+        all.addAll(groups);
+        return new SurvivorReport(id, fitness, roomBytes, replicas, committed, all, refused, busy);
+    }
+
     byte[] encode() {
         return ByteWriter.encode(out -> {
             out.putByte(VERSION)
