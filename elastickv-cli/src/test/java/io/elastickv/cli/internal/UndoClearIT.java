@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
 import io.elastickv.api.ImportMode;
 import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.Elastickv;
@@ -14,6 +15,7 @@ import io.elastickv.embedded.MeetingPlaceWait;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,7 +34,8 @@ final class UndoClearIT {
                 builder -> builder.shards(2).requestTimeout(PATIENCE).waitForMeetingPlace(MeetingPlaceWait.ALWAYS))) {
             DistributedMap<String, String> orders =
                     cluster.startReady(1).get(0).map("orders", Codecs.utf8(), Codecs.utf8());
-            orders.put("a", "old");
+            Instant end = Instant.now().plusSeconds(3_600).truncatedTo(ChronoUnit.MILLIS);
+            orders.withExpiry(Expiry.at(end)).put("a", "old");
             orders.put("b", "old");
             // The log's times are whole milliseconds.
             Instant before = Instant.now().plusMillis(1);
@@ -50,13 +53,17 @@ final class UndoClearIT {
                     .dataDirectory(emptyDirectory)
                     .start()) {
                 past.backups().importFrom(file, ImportMode.INTO_EMPTY, Duration.ofMinutes(10));
-                for (var entry :
-                        past.map("orders", Codecs.utf8(), Codecs.utf8()).entries()) {
-                    orders.putIfAbsent(entry.getKey(), entry.getValue());
+                var saved = past.map("orders", Codecs.utf8(), Codecs.utf8());
+                for (String key : saved.asMap().keySet()) {
+                    saved.getVersioned(key).ifPresent(entry -> {
+                        Expiry expiry = entry.expiresAt().map(Expiry::at).orElse(Expiry.never());
+                        orders.withExpiry(expiry).putIfAbsent(key, entry.value());
+                    });
                 }
             }
 
             assertThat(orders.entries()).containsExactlyInAnyOrder(Map.entry("a", "old"), Map.entry("b", "new"));
+            assertThat(orders.getVersioned("a").orElseThrow().expiresAt()).contains(end);
             cluster.stop(cluster.running());
         }
     }

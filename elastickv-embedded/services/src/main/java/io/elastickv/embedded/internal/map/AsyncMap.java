@@ -16,8 +16,10 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.client.call.ClearLog;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.MapPages;
@@ -32,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -324,8 +327,16 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
 
     @Override
     public CompletableFuture<Void> clear() {
+        ClearLog log = new ClearLog();
+        // Clearing a cache is routine, and is never undone.
+        AtomicBoolean unreported = new AtomicBoolean(CacheRoom.PREFIXES.stream().noneMatch(format.name::startsWith));
         return new MapPages(store, format.prefix)
-                .sum(Detail.KEYS, page -> raw.deleteAll(page.entries().keySet()))
+                .sum(Detail.KEYS, page -> {
+                    if (!page.entries().isEmpty() && unreported.getAndSet(false)) {
+                        log.report("the map \"" + format.name + "\"");
+                    }
+                    return raw.deleteAll(page.entries().keySet());
+                })
                 .exceptionally(AsyncMap::partly)
                 .thenRun(() -> {});
     }

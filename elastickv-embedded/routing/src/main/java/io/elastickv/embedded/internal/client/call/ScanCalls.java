@@ -245,19 +245,21 @@ public final class ScanCalls {
     }
 
     public static Call<@Nullable Void> clear() {
-        return clearWith(Command.ClearAround::new);
+        return clearWith("the store", Command.ClearAround::new);
     }
 
     /** Deletes the keys of one space, and no other keys. Needs cluster version 3. */
     public static Call<@Nullable Void> clear(byte space) {
         return ShardCalls.<@Nullable Void>since(
-                ClusterFeature.HIDDEN_KEYS, clearWith(slot -> new HiddenCommand.ClearSpace(slot, space)));
+                ClusterFeature.HIDDEN_KEYS,
+                clearWith("the key space " + space, slot -> new HiddenCommand.ClearSpace(slot, space)));
     }
 
-    private static Call<@Nullable Void> clearWith(IntFunction<Command> commandOfSlot) {
+    private static Call<@Nullable Void> clearWith(String data, IntFunction<Command> commandOfSlot) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
             BitSet left = new BitSet(KeySlot.COUNT);
             left.set(0, KeySlot.COUNT);
+            new ClearLog().report(data);
             clear(requests, commandOfSlot, left, false, deadlineNanos, completion);
         });
     }
