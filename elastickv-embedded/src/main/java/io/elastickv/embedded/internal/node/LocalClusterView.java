@@ -135,8 +135,9 @@ final class LocalClusterView extends AbstractClusterView {
     @Override
     protected @Nullable String isolation() {
         NodeDeployment own = deployment.get();
-        if (own != null && config.deployment().disposable()) {
-            return own.readinessProblem();
+        String problem = own == null ? null : own.readinessProblem();
+        if (problem != null || (own != null && config.deployment().disposable())) {
+            return problem;
         }
         return membership.isStranded()
                 ? "node " + config.name()

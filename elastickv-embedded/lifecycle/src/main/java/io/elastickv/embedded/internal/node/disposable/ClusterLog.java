@@ -122,6 +122,11 @@ final class ClusterLog implements LogOwner {
     }
 
     @Override
+    public void fail(String reason) {
+        context.node().fail(reason);
+    }
+
+    @Override
     public void onSize(long bytes) {
         CatalogState catalog = access.placement().catalog().state();
         // In a smaller cluster, each node already holds all data.

@@ -56,6 +56,7 @@ public final class NodeDeployment {
     private final @Nullable RecordPoller poller;
     private final @Nullable CallerShedding shedding;
     private final @Nullable Protection protection;
+    private final @Nullable VolumeHold hold;
     private final LifecycleDriver driver;
     private final EarlyHandOver early;
     private final NewcomerReadiness readiness;
@@ -95,6 +96,10 @@ public final class NodeDeployment {
         this.protection = poller == null ? null : new Protection(context, access, poller);
         this.early = new EarlyHandOver(context, protection);
         this.shedding = records == null || poller == null ? null : new CallerShedding(access, records, poller);
+        this.hold = saved == null || settings.disposable() ? null : new VolumeHold(access, saved.log.shipping);
+        if (hold != null) {
+            access.context().router().gate().openWhile(hold::isOver);
+        }
         access.context().router().gate().explainWith(this::obstacle);
         access.placement().checkJoinsWith(new JoinCheck(access.context(), records));
 
@@ -127,6 +132,9 @@ public final class NodeDeployment {
             threads.everyUnlessIdle(Shipping.TICK_MILLIS, Objects.requireNonNull(saved).log.shipping::tick);
             threads.every(LeaderRetreat.TICK_MILLIS, new LeaderRetreat(access, poller)::tick);
             threads.every(TICK_MILLIS, Objects.requireNonNull(protection)::tick);
+        }
+        if (hold != null && !hold.isOver()) {
+            threads.soonAndWhile(Shipping.TICK_MILLIS, hold::tick);
         }
         if (settings.disposable() && poller != null) {
             threads.everyEvenIfBlocked(TICK_MILLIS, false, this::tick);
@@ -235,10 +243,10 @@ public final class NodeDeployment {
         return poller == null ? "" : driver.ask(LifecycleCore::problem) + (joining == null ? "" : "; " + joining);
     }
 
-    /** Returns why a disposable node is not ready, or null if nothing that concerns this class is missing. */
+    /** Returns why the node is not ready, or null if nothing that concerns this class is missing. */
     public @Nullable String readinessProblem() {
         if (!settings.disposable()) {
-            return null;
+            return hold == null || hold.isOver() ? null : "the node is comparing its data with its meeting place";
         }
         String outage = access.watch().outage();
         if (outage != null) {

@@ -65,6 +65,7 @@ public final class NodePlacement implements AutoCloseable {
     /** A drain that the previous process has requested shows in a catalog with a leader within this time. */
     private static final long CONFIRM_NANOS = 2_000_000_000L;
 
+    private static final long CONFIRM_VOLUME_MILLIS = 50;
     private static final long ABSENCE_MILLIS = 1_500;
 
     private final String self;
@@ -72,6 +73,7 @@ public final class NodePlacement implements AutoCloseable {
     private final Runnable rejoin;
     private final Runnable notifyPeers;
     private final NodeContext context;
+    private final Membership membership;
     private final @Nullable NodeDirectory directory;
     private final Map<Integer, ShardHost> shards;
     private final CatalogMirror catalog;
@@ -83,6 +85,9 @@ public final class NodePlacement implements AutoCloseable {
     private volatile boolean closing;
     private volatile Function<JoinProtocol.Join, Answer> joinCheck = join -> Answer.DONE;
     private volatile boolean mayHaveOldDrain;
+
+    /** Whether the node has started on a member's volume, and no current catalog has listed the node since. */
+    private volatile boolean mayHaveOldVolume;
 
     /** The last time at which this node was not known to be an active member. Used only by the control thread. */
     private long unconfirmedNanos;
@@ -117,8 +122,10 @@ public final class NodePlacement implements AutoCloseable {
         this.rejoin = rejoin;
         this.notifyPeers = notifyPeers;
         Path path = context.config().storage().dataDirectory();
-        this.mayHaveOldDrain =
-                context.config().deployment().disposable() && path != null && NodeDirectory.hasCluster(path);
+        boolean resumes = path != null && NodeDirectory.hasCluster(path);
+        this.mayHaveOldDrain = resumes && config.deployment().disposable();
+        this.mayHaveOldVolume = resumes && !config.deployment().disposable();
+        this.membership = membership;
         this.context = context;
         this.self = config.name();
         this.directory = context.directory();
@@ -199,6 +206,9 @@ public final class NodePlacement implements AutoCloseable {
         threads.every(SAVE_MILLIS, this::save);
         if (directory != null && context.config().deployment().disposable()) {
             threads.every(FOLLOW_MILLIS, this::confirmMembership);
+        }
+        if (mayHaveOldVolume) {
+            threads.soonAndWhile(CONFIRM_VOLUME_MILLIS, this::doubtsVolume);
         }
         threads.everyUnlessIdle(
                 FOLLOW_MILLIS, () -> shards.values().forEach(host -> follower.applyTo(host, catalog.state())));
@@ -312,13 +322,7 @@ public final class NodePlacement implements AutoCloseable {
         }
         CatalogState known = catalog.state();
         CatalogNode own = known.nodes().get(self);
-        ShardRoute route = context.router().route(Catalog.GROUP);
-        String leader = route == null ? null : route.leader();
-        if (own == null
-                || own.lifecycle() != NodeState.Lifecycle.ACTIVE
-                || leader == null
-                || !(leader.equals(self) || context.peers().leads(leader, Catalog.GROUP))
-                || context.peers().isOutdated(known.revision())) {
+        if (own == null || own.lifecycle() != NodeState.Lifecycle.ACTIVE || !isCurrent(known)) {
             unconfirmedNanos = environment.nanoTime();
             if (own != null && own.lifecycle() == NodeState.Lifecycle.DRAINING) {
                 activeMillis = null;
@@ -331,6 +335,22 @@ public final class NodePlacement implements AutoCloseable {
                 mayHaveOldDrain = false;
             }
         }
+    }
+
+    private boolean isCurrent(CatalogState known) {
+        ShardRoute route = context.router().route(Catalog.GROUP);
+        String leader = route == null ? null : route.leader();
+        return leader != null
+                && (leader.equals(self) || context.peers().leads(leader, Catalog.GROUP))
+                && !context.peers().isOutdated(known.revision());
+    }
+
+    private boolean doubtsVolume() {
+        CatalogState known = catalog.state();
+        if (known.nodes().containsKey(self) && isCurrent(known)) {
+            mayHaveOldVolume = false;
+        }
+        return mayHaveOldVolume;
     }
 
     /** Stopping members drain a member that is absent, for example because its machine is suspended. */
@@ -356,6 +376,8 @@ public final class NodePlacement implements AutoCloseable {
             // The previous process may have been killed during its hand-over, and nobody would restart this one.
             LOG.info("node {} was drained although it is not stopping. The node is joining the cluster again", self);
             rejoin.run();
+        } else if (afterDrain && mayHaveOldVolume) {
+            membership.identities().refuseDrainedDirectory();
         } else if (afterDrain) {
             LOG.info("node {} has left the cluster and can be closed. Its data directory is no longer needed", self);
         } else {

@@ -40,7 +40,7 @@ final class BaseSchedule {
         // A base that begins in the middle of a large deletion would soon be replaced again.
         boolean isShrinking = seen.liveBytes() < liveBytes - liveBytes / 100;
         liveBytes = seen.liveBytes();
-        need = writer.needOfBase(task.wallMillis(), liveBytes, task.retention());
+        need = writer.needOfBase(task.retentionClock().millis(), liveBytes, task.retention());
         boolean hasRested = !task.place().billsRequests()
                 || environment.nanoTime() - begunNanos >= seen.groups().size() * BILLED_NANOS_PER_GROUP;
         return switch (need) {

@@ -23,6 +23,9 @@ public interface LogOwner extends ShippedLogWriter.Authority {
     /** Is called when a verification that began at the given time has found the whole log intact. */
     void onVerified(long millis) throws IOException;
 
+    /** Stops the node permanently. */
+    void fail(String reason);
+
     /** Is called periodically with the approximate size of all data, as a base would have it. */
     void onSize(long bytes);
 }

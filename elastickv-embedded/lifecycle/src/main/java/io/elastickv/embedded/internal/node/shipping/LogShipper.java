@@ -58,6 +58,7 @@ final class LogShipper {
     private final Sources sources;
     private final Cutter cutter;
     private final ShipperHandOver handOver;
+    private final RollbackCheck rollbacks;
     private final LogOwner owner;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
     private final OncePerInterval verifications;
@@ -84,6 +85,7 @@ final class LogShipper {
         this.sources = new Sources(context, local);
         this.cutter = new Cutter(task, sources);
         this.handOver = new ShipperHandOver(task, sources, cutter);
+        this.rollbacks = new RollbackCheck(task, sources);
         this.owner = task.owner();
         this.verifications =
                 new OncePerInterval(Duration.ofNanos((task.place().billsRequests() ? 5 : 1) * VERIFY_NANOS));
@@ -201,7 +203,7 @@ final class LogShipper {
         if (verifications.tryAcquire(now)) {
             open.verify(task.jobs());
         }
-        if (isRestorable(open.log()) && open.expire(task.wallMillis(), retention)) {
+        if (isRestorable(open.log()) && open.expire(task.retentionClock().millis(), retention)) {
             statesChanged(open);
         }
         schedule.erase(open);
@@ -300,7 +302,7 @@ final class LogShipper {
 
     /** Keeps the state before the next batch if such a state is due. */
     private void retainIfDue(ShippedLogWriter open) throws IOException {
-        if (open.retainIfDue(task.wallMillis(), retention)) {
+        if (open.retainIfDue(task.retentionClock().millis(), retention)) {
             statesChanged(open);
         }
     }
@@ -314,7 +316,11 @@ final class LogShipper {
         Shipped stored = sources.shipped(isOwn ? open.storedPositions() : Map.of(), isRestorable(log));
         Predicate<Standings> suffice = some -> some.hasAllLeaders(positions);
         Standings seen = cutter.survey(nodes, stored, suffice);
+        if (isRestorable(log)) {
+            rollbacks.run(log, open.storedPositions(), seen);
+        }
         if (seen.isWhole()) {
+            task.compared().set(true);
             handleDamage(open); // A repair needs every group, and would keep the catalog from admitting their hosts.
         }
         if (!isEnough(seen, log)) {

@@ -143,6 +143,11 @@ public final class Shipping {
         task.damage().set(damage);
     }
 
+    /** Returns whether this node's shipper has found that the replicas are not older than the log. */
+    public boolean hasComparedReplicas() {
+        return task.compared().get();
+    }
+
     /** Returns whether this node is shipping the log. */
     public boolean isHere() {
         return current != null;

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param damage the damage that the shipper has yet to handle. A later finding replaces an earlier one, which is then
  *     found again.
  * @param compacts whether a flush also waits for a small base that replaces a much larger one
+ * @param compared whether the {@link RollbackCheck} has seen the leaders of all groups, or has no log to compare
  */
 record ShippingTask(
         NodeContext context,
@@ -30,7 +31,9 @@ record ShippingTask(
         RequestBudget place,
         Queue<CompletableFuture<Boolean>> flushes,
         AtomicReference<@Nullable DamagedLogException> damage,
-        AtomicBoolean compacts) {
+        AtomicBoolean compacts,
+        AtomicBoolean compared,
+        RetentionClock retentionClock) {
 
     /** The amount of data that a stop has the time to read or to write. */
     static final long SMALL_BYTES = 64 << 20;
@@ -46,7 +49,10 @@ record ShippingTask(
                         context.config().environment()),
                 new ConcurrentLinkedQueue<>(),
                 new AtomicReference<>(),
-                new AtomicBoolean());
+                new AtomicBoolean(),
+                new AtomicBoolean(),
+                new RetentionClock(
+                        context.config().wallMillis(), context.config().environment()::nanoTime));
     }
 
     Environment environment() {

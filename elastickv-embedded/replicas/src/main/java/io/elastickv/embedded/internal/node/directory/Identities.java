@@ -259,6 +259,12 @@ public final class Identities {
         return changed;
     }
 
+    /** Stops this node, because the cluster had drained the node before the node started on its directory. */
+    public void refuseDrainedDirectory() {
+        refused.accept("node " + self + " was drained before this start, so its data directory " + nodeId
+                + " is out of date. To join again, give the node an empty directory");
+    }
+
     private void adopt(ClusterLayout changed) {
         keeper.keep(changed);
         layout = changed;
