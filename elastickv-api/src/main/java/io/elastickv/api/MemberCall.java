@@ -2,7 +2,9 @@ package io.elastickv.api;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -54,10 +56,29 @@ public interface MemberCall<A, R> {
      * Registers this node's handler without blocking, and replaces any handler with the same name. The handler runs on
      * up to 32 of the node's threads at a time, while further calls wait. The handler may block and may call members.
      *
+     * <p>The calls that a handler makes on its own thread never wait for the threads of the calls that led to them,
+     * because each of the first 16 levels of nesting has its own 32 threads. A handler that calls members from another
+     * thread should use {@link #handleAsync} instead of waiting for that thread.
+     *
      * @param handler computes the result, which must not be null
      * @return the registration. After it is closed, this node accepts no further calls for the handler.
      */
     Watch.Registration handle(Function<? super A, ? extends R> handler);
+
+    /**
+     * Registers a handler that returns a future, and otherwise works like {@link #handle}. A call occupies no thread
+     * while its future is incomplete, but counts as a waiting call until the future completes or the call times out. A
+     * future that fails causes a {@link HandlerException}. The node never cancels the future.
+     *
+     * <p>The default implementation waits for the future in a blocking handler.
+     *
+     * @param handler starts the work, and returns a future of the result, which must not be null
+     * @return the registration. After it is closed, this node accepts no further calls for the handler.
+     */
+    default Watch.Registration handleAsync(Function<? super A, ? extends CompletionStage<? extends R>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return handle(argument -> handler.apply(argument).toCompletableFuture().join());
+    }
 
     /**
      * Calls one member, which may be the local one. Does not block.

@@ -145,21 +145,25 @@ final class ObservedCall {
 
     /** Runs the handler of a message as this call, which continues the trace of the sender. */
     <T> T handle(Kind kind, Supplier<T> handler) {
+        T result = startHandler(kind, handler);
+        end(null);
+        return result;
+    }
+
+    /** Works like {@link #handle}, but ends this call only if the handler throws. */
+    <T> T startHandler(Kind kind, Supplier<T> handler) {
         ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, kind);
         context.setCarrier(TraceHeaders.current());
         synchronized (this) {
             firstContext = () -> context;
         }
         start(MESSAGES, null);
-        T result;
         try {
-            result = inside(false).call(handler);
+            return inside(false).call(handler);
         } catch (Throwable e) {
             end(e);
             throw e;
         }
-        end(null);
-        return result;
     }
 
     /** Returns the position for code that runs as a part of this call. */

@@ -41,8 +41,10 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -185,6 +187,10 @@ record ObservingProxy(
                 PageReads.withdraw();
             }
         }
+        if (method.getName().equals("handleAsync")) {
+            arguments[0] = arguments[0] instanceof Function<?, ?> handler ? observeAsyncHandler(handler) : null;
+            return forward(target, method, arguments);
+        }
         if (method.getName().equals("listen") || method.getName().equals("handle")) {
             arguments[arguments.length - 1] = observeHandler(arguments[arguments.length - 1]);
             return forward(target, method, arguments);
@@ -222,6 +228,15 @@ record ObservingProxy(
     private <A, R> Function<A, R> observeMemberHandler(Function<A, R> handler) {
         return argument ->
                 new ObservedCall(registry, tags, "member.handle").handle(Kind.SERVER, () -> handler.apply(argument));
+    }
+
+    private <A> Function<A, CompletionStage<?>> observeAsyncHandler(Function<A, ?> handler) {
+        return argument -> {
+            ObservedCall call = new ObservedCall(registry, tags, "member.handle");
+            CompletionStage<?> stage = call.startHandler(Kind.SERVER, () ->
+                    (CompletionStage<?>) Objects.requireNonNull(handler.apply(argument), "the future is null"));
+            return stage.whenComplete((result, failure) -> call.end(failure));
+        };
     }
 
     private <M> Consumer<M> observeQueueHandler(Consumer<M> handler) {

@@ -321,5 +321,13 @@ class TracesIT {
         assertThat(answers.get(member).join()).isEqualTo("all");
         assertThatThrownBy(answers.get(node.members().local())::join).hasMessageContaining("no handler");
         assertChild(remoteSpans.named("elastickv member.handle"), spans.named("elastickv member.onAll"));
+
+        remoteSpans.clear();
+        spans.clear();
+        remote.members()
+                .call("echo", Codecs.utf8(), Codecs.utf8())
+                .handleAsync(text -> CompletableFuture.supplyAsync(() -> text));
+        assertThat(echo.on(member, "later").join()).isEqualTo("later");
+        assertChild(remoteSpans.named("elastickv member.handle"), spans.named("elastickv member.on"));
     }
 }

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -96,6 +97,77 @@ final class MembersIT {
                         call(callee, "inner").on(caller.members().local(), text).join());
         var answers = IntStream.range(0, 500).mapToObj(i -> ask("outer", "a")).toList();
         assertThat(answers).map(CompletableFuture::join).containsOnly("a!");
+    }
+
+    @Test
+    void handlersThatOccupyAllThreadsCanStillCallEachOther() {
+        CountDownLatch occupied = new CountDownLatch(2 * 32);
+        CompletableFuture<Boolean> release = new CompletableFuture<>();
+        List<ElastickvNode> nodes = List.of(caller, callee);
+        for (int i = 0; i < 2; i++) {
+            MemberCall<String, String> hop = call(nodes.get(i), "hop");
+            ClusterMember other = nodes.get(1 - i).members().local();
+            hop.handle(way -> {
+                occupied.countDown();
+                release.join();
+                // The second call is made by the thread that completes the first.
+                return way.isEmpty()
+                        ? "end"
+                        : hop.on(other, "")
+                                .thenCompose(end -> hop.on(other, way.substring(1)))
+                                .join();
+            });
+        }
+        var answers = IntStream.range(0, 100)
+                .mapToObj(i -> call(caller, "hop").on(nodes.get(i % 2).members().local(), "123"))
+                .toList();
+        await().atMost(PATIENCE).until(() -> occupied.getCount() == 0);
+        release.complete(true);
+        assertThat(answers).map(CompletableFuture::join).containsOnly("end");
+    }
+
+    @Test
+    void aHandlerThatReturnsAFutureOccupiesNoThreadButTakesALimitedNumberOfCalls() {
+        CompletableFuture<String> release = new CompletableFuture<>();
+        AtomicInteger runs = new AtomicInteger();
+        call(callee, "later").handleAsync(text -> {
+            runs.incrementAndGet();
+            return release.minimalCompletionStage();
+        });
+        var answers = IntStream.range(0, 4_096).mapToObj(i -> ask("later", "")).toList();
+        await().atMost(PATIENCE).until(() -> runs.get() == 4_096);
+        var more = IntStream.range(0, 33).mapToObj(i -> ask("later", "")).toArray(CompletableFuture<?>[]::new);
+        assertFails(CompletableFuture.anyOf(more), OverloadedException.class, "too many calls");
+        release.complete("done");
+        assertThat(answers).map(CompletableFuture::join).containsOnly("done");
+        assertThat(ask("later", "").join()).isEqualTo("done");
+    }
+
+    @Test
+    void aFutureThatFailsOrIsMissingFailsTheCall() {
+        call(callee, "future").handleAsync(text -> switch (text) {
+            case "fail" -> CompletableFuture.supplyAsync(() -> text.substring(9));
+            case "empty" -> CompletableFuture.completedFuture(null);
+            default -> null;
+        });
+        assertFails(ask("future", "fail"), MemberCall.HandlerException.class, "failed: java.lang.StringIndexOutOf");
+        assertFails(ask("future", "empty"), MemberCall.HandlerException.class, "the result is null");
+        assertFails(ask("future", "null"), MemberCall.HandlerException.class, "the future is null");
+    }
+
+    @Test
+    void futuresThatNeverCompleteLoseTheirPlacesAtTheTimeout() {
+        call(callee, "never")
+                .handleAsync(
+                        text -> text.isEmpty() ? new CompletableFuture<>() : CompletableFuture.completedFuture(text));
+        var impatient = call(caller, "never").withTimeout(Duration.ofSeconds(2));
+        var answers = IntStream.range(0, 4_200)
+                .mapToObj(i -> impatient.on(callee.members().local(), ""))
+                .toList();
+        assertThat(answers).allMatch(answer -> catchThrowable(answer::join) != null);
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> ask("never", "a").join().equals("a"));
     }
 
     @Test

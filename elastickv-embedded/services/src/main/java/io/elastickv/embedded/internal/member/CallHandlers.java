@@ -18,21 +18,24 @@ import io.elastickv.embedded.internal.shared.TraceHeaders;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs this node's handlers. Each handler has its own queue and its own limit on threads, so a handler that hangs does
- * not block the others. Thread-safe.
+ * not block the others. The same holds for each {@linkplain CallDepth depth} of the calls to one handler. Thread-safe.
  */
 final class CallHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(CallHandlers.class);
@@ -45,30 +48,37 @@ final class CallHandlers {
         final Map<String, String> headers;
         final Function<MemberReply, CompletableFuture<Boolean>> sender;
         final int size;
+        final int depth;
+        final long timeoutNanos;
         final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
         Invocation(MemberRequest request, Function<MemberReply, CompletableFuture<Boolean>> sender) {
             this.argument = request.body();
-            this.headers = request.headers();
+            this.headers = CallDepth.removeFrom(request.headers());
+            this.depth = CallDepth.of(request.headers());
+            this.timeoutNanos = request.timeoutNanos();
             this.sender = sender;
             this.size = argument.length() + TraceHeaders.length(headers);
         }
     }
 
-    /** The lock of the enclosing object guards the queue and the count. */
+    /** A handler at one depth. The lock of the enclosing object guards the queue and the counts. */
     private static final class Handler {
-        final Function<Bytes, MemberReply> body;
+        final Function<Bytes, CompletableFuture<MemberReply>> body;
         final Set<Invocation> waiting = new LinkedHashSet<>();
         int running;
 
-        Handler(Function<Bytes, MemberReply> body) {
+        /** The number of calls that wait for the future that the application has returned. */
+        int suspended;
+
+        Handler(Function<Bytes, CompletableFuture<MemberReply>> body) {
             this.body = body;
         }
     }
 
     private final Scheduler scheduler;
     private final Executor threads;
-    private final Map<String, Handler> handlers = new ConcurrentHashMap<>();
+    private final Map<String, List<Handler>> handlers = new ConcurrentHashMap<>();
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
 
     @GuardedBy("this")
@@ -85,28 +95,40 @@ final class CallHandlers {
     }
 
     <A, R> Watch.Registration register(
-            String name, Codec<A> arguments, Codec<R> results, Function<? super A, ? extends R> function) {
-        Handler handler = new Handler(bytes -> {
+            String name,
+            Codec<A> arguments,
+            Codec<R> results,
+            Function<? super A, ? extends CompletionStage<? extends R>> function) {
+        Function<Bytes, CompletableFuture<MemberReply>> body = bytes -> {
             A argument;
             try {
                 argument = Decoding.decode(arguments, bytes, () -> "the argument");
             } catch (CodecException e) {
-                return failure(Status.UNREADABLE, String.valueOf(e.getMessage()));
+                return CompletableFuture.completedFuture(failure(Status.UNREADABLE, String.valueOf(e.getMessage())));
             }
-            try {
-                Bytes result = results.encode(Objects.requireNonNull(function.apply(argument), "the result is null"));
-                return result.length() <= MemberCall.MAX_BYTES
-                        ? new MemberReply(Status.OK, result)
-                        : failure(Status.HANDLER_FAILED, describeExcess("result", result));
-            } catch (Throwable e) {
-                if (warnings.tryAcquire(scheduler.nanoTime())) {
-                    LOG.warn("The handler of the member call \"{}\" threw an exception", name, e);
-                }
-                return failure(Status.HANDLER_FAILED, e.toString());
-            }
-        });
-        handlers.put(name, handler);
-        return () -> handlers.remove(name, handler);
+            return CompletableFuture.completedFuture(argument)
+                    .thenCompose(value -> Objects.requireNonNull(function.apply(value), "the future is null")
+                            .thenApply(result -> success(results, result)))
+                    .exceptionally(thrown -> failure(name, Futures.cause(thrown)));
+        };
+        List<Handler> byDepth =
+                Stream.generate(() -> new Handler(body)).limit(CallDepth.LEVELS).toList();
+        handlers.put(name, byDepth);
+        return () -> handlers.remove(name, byDepth);
+    }
+
+    private static <R> MemberReply success(Codec<R> results, @Nullable R result) {
+        Bytes bytes = results.encode(Objects.requireNonNull(result, "the result is null"));
+        return bytes.length() <= MemberCall.MAX_BYTES
+                ? new MemberReply(Status.OK, bytes)
+                : failure(Status.HANDLER_FAILED, describeExcess("result", bytes));
+    }
+
+    private MemberReply failure(String name, Throwable thrown) {
+        if (warnings.tryAcquire(scheduler.nanoTime())) {
+            LOG.warn("The handler of the member call \"{}\" threw an exception", name, thrown);
+        }
+        return failure(Status.HANDLER_FAILED, thrown.toString());
     }
 
     static String describeExcess(String subject, Bytes bytes) {
@@ -119,24 +141,27 @@ final class CallHandlers {
 
     /** Runs or refuses a call. The future completes when the sender has finished with the reply. */
     CompletableFuture<Boolean> run(MemberRequest request, Function<MemberReply, CompletableFuture<Boolean>> sender) {
-        Handler handler = handlers.get(request.handler());
-        if (handler == null) {
+        List<Handler> byDepth = handlers.get(request.handler());
+        if (byDepth == null) {
             return sender.apply(Status.NO_HANDLER.reply());
         }
         Invocation call = new Invocation(request, sender);
+        Handler handler = byDepth.get(call.depth);
         Status refusal = null;
         boolean waits;
         synchronized (this) {
             waits = handler.running == MAX_RUNNING;
+            boolean isFull = handler.waiting.size() + handler.suspended >= MAX_WAITING
+                    || waitingBytes.bytes() >= waitingBytes.limit();
             if (closed) {
                 refusal = Status.GONE;
+            } else if (isFull && (waits || handler.suspended > 0)) {
+                refusal = Status.BUSY;
             } else if (!waits) {
                 handler.running++;
-            } else if (handler.waiting.size() < MAX_WAITING && waitingBytes.bytes() < waitingBytes.limit()) {
+            } else {
                 handler.waiting.add(call);
                 waitingBytes.add(call.size);
-            } else {
-                refusal = Status.BUSY;
             }
             accepted.put(call, handler);
         }
@@ -165,7 +190,12 @@ final class CallHandlers {
 
     private void work(Handler handler, Invocation first) {
         for (Invocation call = first; call != null; call = next(handler)) {
-            finish(call, invoke(handler, call));
+            CompletableFuture<MemberReply> reply = invoke(handler, call);
+            if (!reply.isDone()) {
+                suspend(handler, call, reply);
+                continue;
+            }
+            finish(call, reply.join());
             if (!call.ended.isDone()) {
                 // The handler must not produce results faster than the network takes them.
                 Futures.ignore(
@@ -177,13 +207,35 @@ final class CallHandlers {
         }
     }
 
-    private static MemberReply invoke(Handler handler, Invocation call) {
+    /** Replies when the application's future completes. A future that never completes must not keep its place. */
+    private void suspend(Handler handler, Invocation call, CompletableFuture<MemberReply> reply) {
+        countSuspended(handler, call, 1);
+        Runnable cancel = scheduler.after(call.timeoutNanos, () -> reply.complete(Status.NO_ANSWER.reply()));
+        Futures.ignore(
+                reply.thenAccept(outcome -> {
+                    cancel.run();
+                    countSuspended(handler, call, -1);
+                    finish(call, outcome);
+                }),
+                "ending a call");
+    }
+
+    private synchronized void countSuspended(Handler handler, Invocation call, int change) {
+        handler.suspended += change;
+        waitingBytes.add((long) change * call.size);
+    }
+
+    /** Returns a future that never fails. */
+    private static CompletableFuture<MemberReply> invoke(Handler handler, Invocation call) {
+        int previousDepth = CallDepth.swap(call.depth + 1);
         Map<String, String> previous = TraceHeaders.swap(call.headers);
         try {
-            return handler.body.apply(call.argument);
-        } catch (Throwable e) { // Even describing the application's exception can fail.
-            return failure(Status.HANDLER_FAILED, e.getClass().getName());
+            // Even describing the application's exception can fail.
+            return Futures.guarded(() -> handler.body.apply(call.argument))
+                    .exceptionally(e -> failure(
+                            Status.HANDLER_FAILED, Futures.cause(e).getClass().getName()));
         } finally {
+            CallDepth.swap(previousDepth);
             TraceHeaders.swap(previous);
             Thread.interrupted(); // An interrupt that the handler leaves must not affect the reply or the next call.
         }

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -207,6 +208,12 @@ public final class NodeMembers implements Members {
             implements MemberCall<A, R> {
         @Override
         public Watch.Registration handle(Function<? super A, ? extends R> handler) {
+            Objects.requireNonNull(handler, "handler");
+            return handleAsync(argument -> CompletableFuture.completedFuture(handler.apply(argument)));
+        }
+
+        @Override
+        public Watch.Registration handleAsync(Function<? super A, ? extends CompletionStage<? extends R>> handler) {
             Watch.Registration registration =
                     members.handlers.register(name, arguments, results, Objects.requireNonNull(handler, "handler"));
             members.list.start();

@@ -58,13 +58,14 @@ final class OutgoingCalls {
             }
             pending.add(call);
         }
+        int depth = CallDepth.current();
         MemberRequest request = new MemberRequest(
                 MemberRequest.Kind.CALL,
                 member.name(),
                 member.id(),
                 caller.timeout().toNanos(),
                 name,
-                TraceHeaders.current(),
+                CallDepth.addTo(TraceHeaders.current(), depth),
                 argument);
         Futures.consume(
                 Futures.guarded(() -> links.send(request)),
@@ -77,6 +78,8 @@ final class OutgoingCalls {
                             synchronized (this) {
                                 pending.remove(call);
                             }
+                            // A handler may be waiting for a further call that a dependent stage makes.
+                            int ownDepth = CallDepth.swap(depth);
                             try {
                                 if (reply.status() != Status.OK) {
                                     throw failure(subject.get(), reply);
@@ -85,6 +88,8 @@ final class OutgoingCalls {
                                         Decoding.decode(results, reply.body(), () -> subject.get() + "the result"));
                             } catch (RuntimeException e) {
                                 result.completeExceptionally(e);
+                            } finally {
+                                CallDepth.swap(ownDepth);
                             }
                         },
                         caller::callback),

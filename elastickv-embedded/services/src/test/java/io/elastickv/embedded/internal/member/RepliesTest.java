@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.transport.Responder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,8 @@ final class RepliesTest implements Scheduler {
     void aHandlerPausesWhileItsResultsWaitForTheNetwork() {
         Replies replies = new Replies(this, () -> false, 32 * 100);
         CallHandlers handlers = new CallHandlers(this, Runnable::run);
-        handlers.register("", Codecs.bytes(), Codecs.bytes(), argument -> RESULT.body());
+        handlers.register(
+                "", Codecs.bytes(), Codecs.bytes(), argument -> CompletableFuture.completedFuture(RESULT.body()));
         var calls = Futures.all(Stream.generate(() -> MemberRequest.of(MemberRequest.Kind.CALL, "a", 10))
                 .limit(100)
                 .map(request -> handlers.run(request, reply -> replies.send(responder, reply, 10))));
