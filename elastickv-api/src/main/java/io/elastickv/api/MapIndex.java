@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Failures</h2>
  *
+ * <p>A term that its codec cannot encode, or that has more than 1 MiB, matches no query. The node logs a warning with
+ * the number of such entries.
+ *
  * <p>Operations fail as described in {@link KeyValueStore}, and the map's timeout applies to each page. In addition:
  *
  * <ul>
@@ -57,8 +60,11 @@ public interface MapIndex<K, V, T> extends Iterable<Map.Entry<K, V>> {
      * value. The function runs on the node's threads, and on the caller's thread to check the results of a query.
      *
      * <p>A node uses another node's index only if both have the same version of the function. By default, the version
-     * is a hash of the function's name, its captured constants, and the application's classes to which the function
-     * refers. This interface is serializable only so that a node can identify a lambda. The function is never sent or
+     * is a hash of the function's code and of the final fields and constants that the code reads. If the function reads
+     * anything else, such as a mutable field or a system property, queries scan the shards that have no replica on the
+     * caller's node, unless you {@linkplain #versioned state a version}.
+     *
+     * <p>This interface is serializable only so that a node can identify a lambda. The function is never sent or
      * stored, and may capture objects that are not serializable.
      *
      * @param <V> the type of the values
@@ -82,8 +88,9 @@ public interface MapIndex<K, V, T> extends Iterable<Map.Entry<K, V>> {
         }
 
         /**
-         * Returns a function with a stated version. Use this method if the terms depend on configuration, libraries or
-         * subclasses that the derived version does not cover, or if different applications share an index.
+         * Returns a function with a stated version. Use this method if the terms depend on mutable settings, on the
+         * configuration of the values' codec or on subclasses of the values, or if different applications share an
+         * index.
          *
          * @param <V> the type of the values
          * @param <R> the type of the result

@@ -32,6 +32,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -217,6 +218,45 @@ final class SecondaryIndexIT extends ServicesFixture {
             map.remove("bad");
             assertThat(index.equalTo(10L).keys(9)).containsExactly("good");
         }
+    }
+
+    @Test
+    void aTermThatCannotBeEncodedMatchesNoQuery() {
+        var map = texts(node, "odd");
+        MapIndex.Extractor<String, List<Place>> places = value -> Stream.of(value.split(","))
+                .map(city -> new Place(city.equals("null") ? null : city.equals("big") ? "x".repeat(1 << 20) : city, 1))
+                .toList();
+        var codec = OrderedCodecs.record(Place.class);
+        var indexes = new ArrayList<>(everywhere(one -> texts(one, "odd").multiIndex("places", codec, places)));
+        indexes.add(texts(client, "odd").multiIndex("scanned", codec, places));
+        for (var index : indexes) {
+            map.putAll(Map.of("a", "Oslo,Rome", "b", "null", "c", "big", "d", "null,Oslo"));
+            assertThat(index.keys(9)).containsExactly("a", "d");
+            assertThat(index.count()).isEqualTo(2);
+            map.put("b", "Rome");
+            assertThat(index.withComponents("Oslo").delete()).isEqualTo(2);
+            assertThat(index.list(9)).containsExactly(Map.entry("b", "Rome"));
+        }
+    }
+
+    @Test
+    void aCallerWithAnotherSettingGetsItsOwnResults() {
+        class Settings {
+            boolean ignoresCase;
+
+            MapIndex<String, String, String> declare(ElastickvNode through) {
+                return texts(through, "settings")
+                        .index("name", Codecs.utf8(), name -> ignoresCase ? name.toLowerCase(Locale.ROOT) : name);
+            }
+        }
+        var map = texts(node, "settings");
+        // This value is too large for the samples that nodes compare.
+        map.put("k", "Ann" + "x".repeat(10_000));
+        cluster.running().forEach(one -> new Settings().declare(one).count());
+        Settings newer = new Settings();
+        newer.ignoresCase = true;
+        assertThat(newer.declare(client).startingWith("ann").count()).isOne();
+        assertThat(newer.declare(client).startingWith("Ann").count()).isZero();
     }
 
     @Test

@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.Codec;
 import io.elastickv.api.MapIndex;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.ObjectOutputStream;
@@ -31,64 +29,96 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the version of an index's function from its code. Two equal functions may get different versions, which only
- * costs speed. {@link PeerFunctions} looks for the differences that the version misses.
+ * Derives the version of an index's function from its code and its {@linkplain FunctionInputs inputs}. Two equal
+ * functions may get different versions, which only costs speed. {@link PeerFunctions} looks for the differences that
+ * the version misses.
  */
 final class FunctionVersion extends ObjectOutputStream {
 
     private static final int MAX_CLASSES = 2_000;
-    private static final Pattern CLASS_IN_SIGNATURE = Pattern.compile("L([\\p{javaJavaIdentifierPart}/]++)[;<]");
 
-    /** The hashes of classes by name, for each class of function. The values do not refer to a class loader. */
-    private static final ClassValue<Map<Set<String>, byte[]>> HASHES = new ClassValue<>() {
+    /**
+     * The version of a function.
+     *
+     * @param doubt explains why an equal number on another node does not prove an equal function, or is null
+     */
+    record Version(long number, @Nullable String doubt) {}
+
+    private record Classes(byte[] hash, Set<String> names) {}
+
+    /** The hashes of classes by name, for each class of function. The values refer to no class of the application. */
+    private static final ClassValue<Map<Set<String>, Classes>> HASHES = new ClassValue<>() {
         @Override
-        protected Map<Set<String>, byte[]> computeValue(Class<?> type) {
+        protected Map<Set<String>, Classes> computeValue(Class<?> type) {
             return new ConcurrentHashMap<>();
         }
     };
 
     private final Set<String> roots = new TreeSet<>();
+    private final List<SerializedLambda> lambdas = new ArrayList<>();
 
     private FunctionVersion(MessageDigest digest) throws IOException {
         super(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
         enableReplaceObject(true);
     }
 
-    static long of(MapIndex.Extractor<?, ?> function, boolean multiple, Codec<?> values, Codec<?> terms) {
+    static Version of(MapIndex.Extractor<?, ?> function, boolean multiple, Codec<?> values, Codec<?> terms) {
         MessageDigest digest = newDigest();
         digest.update((byte) (multiple ? 1 : 0));
         String stated = function.version();
+        String doubt = null;
         if (stated != null) {
             digest.update(stated.getBytes(UTF_8));
         } else {
             try (FunctionVersion out = new FunctionVersion(digest)) {
-                out.writeObject(function);
-                out.writeCodec(List.of(values, terms));
-                out.writeChars(values.typeName() + " " + terms.typeName());
-                out.write(HASHES.get(function.getClass())
-                        .computeIfAbsent(
-                                out.roots,
-                                roots -> hashOfClasses(function.getClass().getClassLoader(), roots)));
+                doubt = out.writeFunction(function, values, terms);
             } catch (IOException | IllegalAccessException | RuntimeException e) {
                 throw ApiMapping.invalid("The version of an index's function cannot be derived (" + e
                         + "). State a version with MapIndex.Extractor.versioned.");
             }
         }
-        return ByteBuffer.wrap(digest.digest()).getLong();
+        return new Version(ByteBuffer.wrap(digest.digest()).getLong(), doubt);
     }
 
-    /** Describes a codec. The library's codecs are searched for the application's codecs, classes and lambdas. */
-    private void writeCodec(@Nullable Object part) throws IOException, IllegalAccessException {
+    /** Returns the doubt, if any. A function without further inputs keeps the version that it has in release 0.5.0. */
+    private @Nullable String writeFunction(MapIndex.Extractor<?, ?> function, Codec<?> values, Codec<?> terms)
+            throws IOException, IllegalAccessException {
+        Class<?> type = function.getClass();
+        List<Object> objects = new ArrayList<>(type.isHidden() ? List.of() : List.of(function));
+        writeObject(function);
+        writeCodec(values, new ArrayList<>());
+        writeCodec(terms, objects);
+        writeChars(values.typeName() + " " + terms.typeName());
+        Classes classes =
+                HASHES.get(type).computeIfAbsent(roots, unused -> hashOfClasses(type.getClassLoader(), roots));
+        write(classes.hash);
+        try {
+            for (String input : FunctionInputs.of(type, lambdas, objects, classes.names)) {
+                writeInt(input.length());
+                writeChars(input);
+            }
+            return null;
+        } catch (FunctionInputs.Unknown e) {
+            writeChars("unknown inputs"); // A node of release 0.5.0 must not trust this index either.
+            return e.getMessage();
+        }
+    }
+
+    /**
+     * Describes a codec. The library's codecs are searched for the application's codecs, classes and lambdas.
+     *
+     * @param stateful receives the application's codecs and lambdas that have fields
+     */
+    private void writeCodec(@Nullable Object part, List<Object> stateful) throws IOException, IllegalAccessException {
         if (part instanceof Object[] array) {
-            writeCodec(Arrays.asList(array));
+            writeCodec(Arrays.asList(array), stateful);
         } else if (part instanceof List<?> list) {
             for (Object element : list) {
-                writeCodec(element);
+                writeCodec(element, stateful);
             }
         } else if (part != null) {
             Class<?> type = part instanceof Class<?> named ? named : part.getClass();
@@ -99,9 +129,14 @@ final class FunctionVersion extends ObjectOutputStream {
                     if (!Modifier.isStatic(field.getModifiers())
                             && !ClassLoader.class.isAssignableFrom(field.getType())
                             && field.trySetAccessible()) {
-                        writeCodec(field.get(part));
+                        writeCodec(field.get(part), stateful);
                     }
                 }
+            } else if ((part instanceof Codec<?> || type.isHidden())
+                    && !Platform.contains(type)
+                    && !type.getPackageName().equals("io.elastickv.codecs")
+                    && type.getDeclaredFields().length > 0) {
+                stateful.add(part);
             }
         }
     }
@@ -119,8 +154,9 @@ final class FunctionVersion extends ObjectOutputStream {
     @Override
     protected Object replaceObject(Object object) {
         if (object instanceof SerializedLambda lambda) {
+            lambdas.add(lambda);
             roots.add(lambda.getImplClass());
-            addClassesOf(lambda.getInstantiatedMethodType(), roots);
+            ClassCode.addClassesOf(lambda.getInstantiatedMethodType(), roots);
             Object[] parts = new Object[lambda.getCapturedArgCount() + 1];
             Arrays.setAll(
                     parts,
@@ -143,7 +179,7 @@ final class FunctionVersion extends ObjectOutputStream {
     }
 
     /** Hashes the given classes, and the classes of the same organizations that they refer to, nearest first. */
-    private static byte[] hashOfClasses(ClassLoader loader, Set<String> roots) {
+    private static Classes hashOfClasses(ClassLoader loader, Set<String> roots) {
         Set<String> organizations =
                 roots.stream().map(FunctionVersion::organizationOf).collect(Collectors.toSet());
         MessageDigest digest = newDigest();
@@ -157,14 +193,14 @@ final class FunctionVersion extends ObjectOutputStream {
                     if (in != null) {
                         byte[] file = in.readAllBytes();
                         digest.update(file);
-                        names.addAll(referencesOf(file));
+                        names.addAll(new ClassCode(file).classes());
                     }
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
             }
         }
-        return digest.digest();
+        return new Classes(digest.digest(), seen);
     }
 
     /** Returns "com/example" for "com/example/shop/Order", and "tickets" for "tickets/web/Login". */
@@ -174,39 +210,7 @@ final class FunctionVersion extends ObjectOutputStream {
         return className.substring(0, Math.max(0, Math.max(first, isDomain ? className.indexOf('/', first + 1) : 0)));
     }
 
-    /** Returns the classes that a class file's constant pool names (JVM specification, section 4.4). */
-    private static Set<String> referencesOf(byte[] file) throws IOException {
-        DataInputStream in = new DataInputStream(new ByteArrayInputStream(file));
-        in.skipNBytes(8);
-        String[] texts = new String[in.readUnsignedShort()];
-        List<Integer> classes = new ArrayList<>();
-        Set<String> names = new TreeSet<>();
-        for (int i = 1; i < texts.length; i++) {
-            switch (in.readUnsignedByte()) {
-                case 1 -> {
-                    texts[i] = in.readUTF();
-                    addClassesOf(texts[i], names);
-                }
-                case 7 -> classes.add(in.readUnsignedShort());
-                case 8, 16, 19, 20 -> in.skipNBytes(2);
-                case 15 -> in.skipNBytes(3);
-                case 3, 4, 9, 10, 11, 12, 17, 18 -> in.skipNBytes(4);
-                case 5, 6 -> {
-                    in.skipNBytes(8);
-                    i++;
-                }
-                default -> throw new IOException("a class file has an unknown kind of constant");
-            }
-        }
-        classes.forEach(index -> names.add(texts[index]));
-        return names;
-    }
-
-    private static void addClassesOf(String signature, Set<String> names) {
-        CLASS_IN_SIGNATURE.matcher(signature).results().forEach(found -> names.add(found.group(1)));
-    }
-
-    private static MessageDigest newDigest() {
+    static MessageDigest newDigest() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

@@ -17,30 +17,38 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The application's code for one index: the codecs and the function. Thread-safe. */
 public final class IndexDefinition<T, K, V> {
 
     private static final int MAX_NAME_LENGTH = 256;
-    private static final int SHOWN_KEY_BYTES = 100;
 
     final IndexId id;
+
+    /** Explains why this node cannot use the indexes of other nodes, or is null if the version permits that. */
+    final @Nullable String doubt;
+
     final byte[] prefix;
     final Decoder<K, V> entries;
     final Codec<T> codec;
     private final MapIndex.Extractor<? super V, ?> function;
     private final boolean multiple;
+    private final Function<Bytes, String> keyNames;
 
     /**
      * Creates a definition.
      *
+     * @param keyNames describes a key of the store for messages, and never throws
      * @param multiple whether the function returns a collection of terms instead of one term
      */
     public IndexDefinition(
             String map,
             String name,
             Decoder<K, V> entries,
+            Function<Bytes, String> keyNames,
             Codec<V> values,
             Codec<T> terms,
             MapIndex.Extractor<? super V, ?> function,
@@ -51,7 +59,10 @@ public final class IndexDefinition<T, K, V> {
         }
         this.codec = Objects.requireNonNull(terms, "terms");
         this.function = Objects.requireNonNull(function, "function");
-        this.id = new IndexId(map, name, FunctionVersion.of(function, multiple, values, terms));
+        FunctionVersion.Version version = FunctionVersion.of(function, multiple, values, terms);
+        this.id = new IndexId(map, name, version.number());
+        this.doubt = version.doubt();
+        this.keyNames = keyNames;
         this.prefix = ReservedKeys.mapPrefix(map);
         this.entries = entries;
         this.multiple = multiple;
@@ -65,6 +76,15 @@ public final class IndexDefinition<T, K, V> {
             Terms own = termsOfStored(prefix, sample.value());
             return own.failed() || Arrays.equals(own.bytes(), sample.terms());
         });
+    }
+
+    /** Returns advice for a query that has to scan. */
+    String adviceAgainstScans() {
+        return doubt == null
+                ? "Unless a rollout is in progress, declare the index on every instance at startup, and use"
+                        + " MapIndex.Extractor.versioned if the instances run different code."
+                : "The indexes of other nodes may have other terms, because the function " + doubt
+                        + ". State a version with MapIndex.Extractor.versioned.";
     }
 
     /** Decodes a value and computes its terms. Never throws. */
@@ -83,28 +103,45 @@ public final class IndexDefinition<T, K, V> {
             if (result == null) {
                 return Terms.NONE;
             }
-            if (!multiple) {
-                byte[] term = encode(result);
-                return term.length + storeKey.length > Rows.MAX_BYTES ? tooLarge(storeKey) : new Terms(term, false);
-            }
-            Set<byte[]> sorted = new TreeSet<>(KeyInterval.order(false));
-            long bytes = 0;
-            for (Object element : (Collection<?>) result) {
-                byte[] term = element == null ? null : encode(element);
-                bytes += term != null && sorted.add(term) ? term.length + storeKey.length : 0;
-                if (bytes > Rows.MAX_BYTES) {
-                    return tooLarge(storeKey);
-                }
-            }
-            return new Terms(ByteWriter.encode(out -> out.putEach(sorted, out::putRaw)), false);
+            return encodeAll(storeKey, multiple ? (Collection<?>) result : List.of(result));
         } catch (Throwable e) {
-            // The exception's message may contain the user's value.
-            String place = Stream.of(e.getStackTrace())
-                    .findFirst()
-                    .map(frame -> " at " + frame)
-                    .orElse("");
-            return failure(storeKey, "threw " + e.getClass().getName() + place);
+            return failure(storeKey, threw(e));
         }
+    }
+
+    /** Omits the terms that cannot be encoded, because no query can name such a term. */
+    private Terms encodeAll(byte[] storeKey, Collection<?> terms) {
+        Set<byte[]> sorted = new TreeSet<>(KeyInterval.order(false));
+        long bytes = 0;
+        String omission = null;
+        for (Object element : terms) {
+            byte[] term = null;
+            try {
+                term = element == null ? null : encode(element);
+            } catch (Exception e) { // An error, such as a lack of memory, says nothing about the term.
+                omission = "the codec " + threw(e);
+            }
+            if (term != null && term.length + storeKey.length > Rows.MAX_BYTES) {
+                omission = "the term and the key have more than 1 MiB";
+            } else if (term != null && !multiple) {
+                return new Terms(term, false);
+            } else if (term != null && sorted.add(term)) {
+                bytes += term.length + storeKey.length;
+            }
+            if (bytes > Rows.MAX_BYTES) {
+                return failure(storeKey, "returned more than 1 MiB of terms, counting the key once per term");
+            }
+        }
+        return new Terms(ByteWriter.encode(out -> out.putEach(sorted, out::putRaw)), false, omission);
+    }
+
+    /** Describes an exception without its message, which may contain the user's value. */
+    private static String threw(Throwable e) {
+        return "threw " + e.getClass().getName()
+                + Stream.of(e.getStackTrace())
+                        .findFirst()
+                        .map(frame -> " at " + frame)
+                        .orElse("");
     }
 
     @SuppressWarnings("unchecked") // The methods of DistributedMap ensure the type.
@@ -112,15 +149,20 @@ public final class IndexDefinition<T, K, V> {
         return Rows.terminate(UnsafeBytes.array(codec.encode((T) term)));
     }
 
-    private Terms tooLarge(byte[] storeKey) {
-        return failure(storeKey, "returned more than 1 MiB of terms, counting the key once per term");
+    /** Describes an entry that fails the queries. Runs the application's codec for keys. */
+    Terms failure(byte[] storeKey, String what) {
+        return Terms.failure(id + ": For the key '" + describeKey(storeKey) + "', the function " + what
+                + ". Replace or remove that entry, or correct the function.");
     }
 
-    Terms failure(byte[] storeKey, String what) {
-        String key = Bytes.copyOf(storeKey, prefix.length, Math.min(SHOWN_KEY_BYTES, storeKey.length - prefix.length))
-                .toUtf8()
-                .replaceAll("\\p{Cntrl}", "?");
-        return Terms.failure(id + ": For the key '" + key + "', the function " + what
-                + ". Replace or remove that entry, or correct the function.");
+    /** Returns the warning about entries with omitted terms. Runs the application's codec for keys. */
+    String describeOmissions(long count, String place, byte[] storeKey, Terms terms) {
+        return id + ": A term that cannot be encoded matches no query. The number of entries with such a term is "
+                + count + " " + place + ". For the key '" + describeKey(storeKey) + "', " + terms.omission()
+                + ". Correct these entries, or let the function return another term or null.";
+    }
+
+    private String describeKey(byte[] storeKey) {
+        return keyNames.apply(UnsafeBytes.wrap(storeKey));
     }
 }

@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +64,7 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
     private final Store store;
     private final Executor workers;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
+    private final OncePerInterval omissionWarnings = new OncePerInterval(Duration.ofMinutes(1));
 
     IndexScans(IndexDefinition<?, ?, ?> definition, NodeIndexes.Host host) {
         super(1, Overtaking.NEVER, 0, host.store()::after, host.workers());
@@ -80,11 +82,10 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
     CompletableFuture<Matches> scan(IndexQuery query, List<SlotRange> slots, List<SlotRange> unchecked, long nanos) {
         if (warnings.tryAcquire(store.nanoTime())) {
             LOG.warn(
-                    "{}: Queries scan {} shards, because no reachable replica has this version of the index. This is"
-                            + " normal during a rollout. Otherwise, declare the index on every instance at startup, and"
-                            + " use MapIndex.Extractor.versioned if the instances run different code.",
+                    "{}: Queries scan {} shards, because no reachable replica has this version of the index. {}",
                     definition.id,
-                    slots.size());
+                    slots.size(),
+                    definition.adviceAgainstScans());
         }
         Waiting waiting = new Waiting(query, slots, unchecked);
         Runnable cancelTimer = store.after(
@@ -92,7 +93,8 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
                 () -> waiting.result.completeExceptionally(new UnavailableException(Objects.requireNonNullElse(
                         function.obstacle(),
                         definition.id + ": The query timed out while it scanned the shards that lack the index."
-                                + " Declare the index on every instance, or use withTimeout on the map."))));
+                                + " Use withTimeout on the map, or avoid the scan. "
+                                + definition.adviceAgainstScans()))));
         Runnable start;
         synchronized (this) {
             pending.removeIf(earlier -> earlier.result.isDone());
@@ -130,6 +132,8 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
         private final Flight flight;
         private final BitSet slots = new BitSet();
         private final BitSet unchecked = new BitSet();
+        private long omissions;
+        private @Nullable Supplier<String> omissionWarning;
 
         Scan(List<Waiting> queries, Flight flight) {
             this.queries = queries;
@@ -159,6 +163,9 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
         private void readFrom(int slot, byte[] afterKey) {
             int first = slots.nextSetBit(slot);
             if (first < 0 || queries.stream().allMatch(waiting -> waiting.result.isDone())) {
+                if (omissionWarning != null && omissionWarnings.tryAcquire(store.nanoTime())) {
+                    LOG.warn("{}", omissionWarning.get());
+                }
                 queries.forEach(waiting -> waiting.result.complete(waiting.found));
                 flight.end(0);
                 return;
@@ -173,12 +180,21 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
             long termBytes = 0;
             for (MergeChunk.Entry stored : page.entries()) {
                 Terms terms = function.apply(
-                        stored.key(), stored.value().value(), hang -> fail(new CodecException(hang.message())));
+                        stored.key(),
+                        stored.value().value(),
+                        hang -> then(
+                                CompletableFuture.completedFuture(hang),
+                                failure -> fail(new CodecException(failure.get().message()))));
                 if (terms == null) {
                     return;
                 }
                 if (terms.failed()) {
                     throw new CodecException(terms.message());
+                }
+                if (terms.omitsTerm()) {
+                    omissions++;
+                    omissionWarning =
+                            () -> definition.describeOmissions(omissions, "in the scanned shards", stored.key(), terms);
                 }
                 entries.add(new Entry(
                         KeySlot.of(stored.key()),

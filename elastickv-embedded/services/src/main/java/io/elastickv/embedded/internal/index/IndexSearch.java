@@ -168,8 +168,9 @@ final class IndexSearch {
     private CompletableFuture<Answer> ask(String node, List<Open> shards, IndexQuery share) {
         long waitNanos = Math.max(0, Math.min(leftNanos(), FIRST_WAIT_NANOS << Math.min(attempts, 6)));
         boolean local = node.equals(host.self());
+        // If the version proves nothing, a random version makes the other node answer that the caller may scan.
         Request request = new Request(
-                id,
+                local || index.worker().isShared() ? id : new IndexId(id.map(), id.name(), index.worker().id),
                 local ? index.worker().id : index.peers().checkedWorker(node, store.nanoTime()),
                 (int) TimeUnit.NANOSECONDS.toMillis(waitNanos),
                 shards.stream().map(Open::shard).toList(),

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import io.elastickv.embedded.internal.storage.memory.KeyTree;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
@@ -25,6 +26,7 @@ final class IndexTable implements KeyTree.Pages {
 
     private static final int EXPIRES = 1;
     private static final int FAILED = 2;
+    private static final int OMITS_TERM = 4;
 
     /** What the index knows about an entry. */
     record Indexed(Terms terms, long expiresAtMillis) {
@@ -45,11 +47,17 @@ final class IndexTable implements KeyTree.Pages {
     /** For each entry: the slot, the terminated key, the flags, the expiry time if any, and the terms. */
     private final KeyTree entries = new KeyTree(this, LEAF_KEYS);
 
+    /** The number of entries with a term that could not be encoded. Needs no lock. */
+    final AtomicLong omissions = new AtomicLong();
+
     private final StoredBytes.Account memory = new StoredBytes.Account();
     private final byte[] prefix;
 
     /** Whether a write has failed halfway, for example for lack of memory. */
     boolean damaged;
+
+    /** The number of entries whose terms have all been omitted. */
+    private long withoutRows;
 
     IndexTable(byte[] prefix) {
         this.prefix = prefix;
@@ -60,7 +68,7 @@ final class IndexTable implements KeyTree.Pages {
     }
 
     boolean hasEntryWithSeveralTerms() {
-        return rows.size() > entries.size() - failures.size();
+        return rows.size() > entries.size() - failures.size() - withoutRows;
     }
 
     Indexed get(byte[] key) {
@@ -75,14 +83,16 @@ final class IndexTable implements KeyTree.Pages {
         ByteBuffer in = ByteBuffer.wrap(found.get(0)).position(head.length);
         int flags = in.get();
         long expiresAtMillis = (flags & EXPIRES) == 0 ? 0 : in.getLong();
-        return new Indexed(new Terms(Rows.rest(found.get(0), in.position()), (flags & FAILED) != 0), expiresAtMillis);
+        String omission = (flags & OMITS_TERM) == 0 ? null : "the term cannot be encoded";
+        return new Indexed(
+                new Terms(Rows.rest(found.get(0), in.position()), (flags & FAILED) != 0, omission), expiresAtMillis);
     }
 
     /** Sets the terms and the expiry of an entry. Without terms, the entry leaves the index. */
     void put(int slot, byte[] key, Terms terms, long expiresAtMillis) {
         byte[] head = headOf(slot, key);
         Indexed old = find(head);
-        Indexed next = terms.bytes().length == 0 ? Indexed.ABSENT : new Indexed(terms, expiresAtMillis);
+        Indexed next = terms.isEmpty() ? Indexed.ABSENT : new Indexed(terms, expiresAtMillis);
         boolean termsChange = !old.terms.isSame(terms);
         boolean expiryChanges = old.expiresAtMillis != next.expiresAtMillis;
         if (!termsChange && !expiryChanges) {
@@ -93,12 +103,21 @@ final class IndexTable implements KeyTree.Pages {
             long before = keyCount();
             change(head, key, old, termsChange, expiryChanges, KeyTree::remove);
             change(head, key, next, termsChange, expiryChanges, KeyTree::add);
+            countOmission(old.terms, -1);
+            countOmission(terms, 1);
             memory.add(OVERHEAD_BYTES * (keyCount() - before));
         } catch (RuntimeException | Error e) {
             damaged = true;
             throw e;
         } finally {
             lock.writeLock().unlock();
+        }
+    }
+
+    private void countOmission(Terms terms, int change) {
+        if (terms.omitsTerm()) {
+            omissions.addAndGet(change);
+            withoutRows += terms.bytes().length == 0 ? change : 0;
         }
     }
 
@@ -110,12 +129,13 @@ final class IndexTable implements KeyTree.Pages {
             boolean withExpiry,
             BiConsumer<KeyTree, byte[]> action) {
         Terms terms = entry.terms;
-        if (terms.bytes().length == 0) {
+        if (terms.isEmpty()) {
             return;
         }
         boolean expires = entry.expiresAtMillis != 0;
         ByteBuffer out = ByteBuffer.allocate(head.length + 1 + (expires ? Long.BYTES : 0) + terms.bytes().length);
-        out.put(head).put((byte) ((expires ? EXPIRES : 0) | (terms.failed() ? FAILED : 0)));
+        out.put(head).put((byte)
+                ((expires ? EXPIRES : 0) | (terms.failed() ? FAILED : 0) | (terms.omitsTerm() ? OMITS_TERM : 0)));
         action.accept(
                 entries,
                 (expires ? out.putLong(entry.expiresAtMillis) : out)

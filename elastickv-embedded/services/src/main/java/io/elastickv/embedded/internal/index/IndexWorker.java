@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BiPredicate;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,12 @@ final class IndexWorker {
     private final AtomicBoolean gathering = new AtomicBoolean();
     private final AtomicReferenceArray<@Nullable Sample> samples = new AtomicReferenceArray<>(SAMPLES);
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
+    private final OncePerInterval omissionWarnings = new OncePerInterval(Duration.ofMinutes(1));
+
+    /** Makes the warning about the latest omitted term from the number of entries, or is null once that is logged. */
+    private volatile @Nullable LongFunction<String> omissionWarning;
+
+    private volatile boolean omissionWarningIsDue;
 
     /** Replaced on each change, under this object's lock. */
     private volatile Map<ShardStateMachine, ReplicaIndex> replicas = Map.of();
@@ -87,6 +94,11 @@ final class IndexWorker {
         this.freeBacklogBytes = freeBacklogBytes;
         this.function = new WatchedFunction(definition);
         this.id = host.store().scheduler().randomId();
+    }
+
+    /** Returns whether an equal version on another node proves that the function is the same. */
+    boolean isShared() {
+        return definition.doubt == null;
     }
 
     /** Returns whether the last attempt to index all replicas ran out of memory. */
@@ -166,6 +178,10 @@ final class IndexWorker {
         }
         follow(current);
         function.review();
+        if (omissionWarning != null && omissionWarnings.tryAcquire(host.store().nanoTime())) {
+            omissionWarningIsDue = true;
+            wake();
+        }
     }
 
     private boolean isInTheWay() {
@@ -238,6 +254,7 @@ final class IndexWorker {
                     lacksRoom = false;
                     wasComplete = true;
                 }
+                reportOmissions(all);
             }
         } catch (RuntimeException | Error e) {
             follow(List.of());
@@ -249,6 +266,23 @@ final class IndexWorker {
         }
         if (wanted) {
             wake();
+        }
+    }
+
+    /** Runs on the worker's thread, because the warning needs the application's codec for keys. */
+    private void reportOmissions(Collection<ReplicaIndex> all) {
+        LongFunction<String> warning = omissionWarning;
+        if (warning != null
+                && all.stream().allMatch(ReplicaIndex::isBuilt)
+                && (omissionWarningIsDue
+                        || omissionWarnings.tryAcquire(host.store().nanoTime()))) {
+            omissionWarning = null;
+            omissionWarningIsDue = false;
+            long count =
+                    all.stream().mapToLong(index -> index.table.omissions.get()).sum();
+            if (count > 0) {
+                LOG.warn("{}", warning.apply(count));
+            }
         }
     }
 
@@ -278,7 +312,7 @@ final class IndexWorker {
     private boolean update(ReplicaIndex index, MapChanges.Written entry) {
         Terms terms = function.apply(entry.key(), entry.value(), hang -> {
             wanted = true;
-            if (!start(() -> put(index, entry, hang))) {
+            if (!start(() -> put(index, entry, hang.get()))) {
                 index.close();
             }
         });
@@ -293,6 +327,10 @@ final class IndexWorker {
     private void put(ReplicaIndex index, MapChanges.Written entry, Terms terms) {
         long before = index.table.bytes();
         index.put(entry, terms);
+        if (terms.omitsTerm()) {
+            byte[] key = entry.key();
+            omissionWarning = count -> definition.describeOmissions(count, "on node " + host.self(), key, terms);
+        }
         if (terms.failed()) {
             if (warnings.tryAcquire(host.store().nanoTime())) {
                 LOG.warn(

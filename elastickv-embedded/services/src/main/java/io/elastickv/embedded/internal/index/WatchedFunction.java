@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ final class WatchedFunction {
 
     private static final int MAX_ABANDONED_THREADS = 4;
 
-    private record Call(byte[] value, byte[] key, Consumer<Terms> onHang) {}
+    private record Call(byte[] value, byte[] key, Consumer<Supplier<Terms>> onHang) {}
 
     private final IndexDefinition<?, ?, ?> definition;
     private final @Nullable ClassLoader applicationLoader =
@@ -36,11 +37,12 @@ final class WatchedFunction {
     /**
      * Computes the terms of an entry.
      *
-     * @param onHang receives the failure if the call hangs, and must not block
+     * @param onHang receives the failure if the call hangs, and must not block. Describing the failure runs the
+     *     application's codec for keys, and must be left to another thread.
      * @return the terms, or null if {@code onHang} has taken over, in which case the calling thread must stop its work
      */
     @Nullable
-    Terms apply(byte[] key, byte[] value, Consumer<Terms> onHang) {
+    Terms apply(byte[] key, byte[] value, Consumer<Supplier<Terms>> onHang) {
         for (Call hung : abandoned) {
             if (Arrays.equals(hung.value, value)) {
                 return hang(key);
@@ -82,12 +84,14 @@ final class WatchedFunction {
             return;
         }
         if (abandoned.size() >= MAX_ABANDONED_THREADS) {
-            obstacle = hang(call.key).message() + " The function hangs for several entries, so restart the node too.";
+            obstacle = definition.id
+                    + ": The function or a codec hangs for several entries. Replace or remove the entries that earlier"
+                    + " failures have named, or correct the function, and restart the node.";
             return;
         }
         abandoned.add(call);
         if (running.compareAndSet(call, null)) {
-            call.onHang.accept(hang(call.key));
+            call.onHang.accept(() -> hang(call.key));
         } else {
             abandoned.remove(call);
         }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class MapFormat<K, V> implements Decoder<K, V> {
     private static final int MAX_NAME_LENGTH = 256;
     private static final int MAX_LOCK_NAME_BYTES = 1024;
-    private static final int SHOWN_KEY_BYTES = 100;
+    private static final int SHOWN_KEY_LENGTH = 100;
 
     final String name;
     final byte[] prefix;
@@ -77,7 +77,7 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
 
     <T> IndexDefinition<T, K, V> index(
             String index, Codec<T> terms, MapIndex.Extractor<? super V, ?> function, boolean multiple) {
-        return new IndexDefinition<>(name, index, this, values, terms, function, multiple);
+        return new IndexDefinition<>(name, index, this, this::describeKey, values, terms, function, multiple);
     }
 
     /** Returns the format of the map's key ranges, provided that the key codec preserves order. */
@@ -137,9 +137,21 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
     }
 
     private <T> T decode(Codec<T> codec, Bytes bytes, String what, Bytes storeKey) {
-        return Decoding.decode(codec, bytes, () -> {
-            String key = ownPart(storeKey, SHOWN_KEY_BYTES).toUtf8().replaceAll("\\p{Cntrl}", "?");
-            return "map " + name + ": " + what + " '" + key + "'";
-        });
+        return Decoding.decode(codec, bytes, () -> "map " + name + ": " + what + " '" + describeKey(storeKey) + "'");
+    }
+
+    /** Returns the start of a key as the application would print it, or else of the stored bytes. Never throws. */
+    private String describeKey(Bytes storeKey) {
+        String text;
+        try {
+            K key = keys.decode(ownPart(storeKey, Integer.MAX_VALUE));
+            boolean printsContent = !(key instanceof Bytes)
+                    && key.getClass().getMethod("toString").getDeclaringClass() != Object.class;
+            text = printsContent ? key.toString() : null;
+        } catch (Throwable e) { // Bytes of another format can make a codec throw anything.
+            text = null;
+        }
+        String shown = text != null ? text : ownPart(storeKey, SHOWN_KEY_LENGTH).toUtf8();
+        return shown.substring(0, Math.min(shown.length(), SHOWN_KEY_LENGTH)).replaceAll("\\p{Cntrl}", "?");
     }
 }

@@ -24,7 +24,7 @@ class FunctionVersionTest {
     Path directory;
 
     private static long versionOf(MapIndex.Extractor<String, ?> function) {
-        return FunctionVersion.of(function, false, Codecs.utf8(), Codecs.utf8());
+        return FunctionVersion.of(function, false, Codecs.utf8(), Codecs.utf8()).number();
     }
 
     private static MapIndex.Extractor<String, String> appending(Object suffix) {
@@ -43,7 +43,8 @@ class FunctionVersionTest {
     @Test
     void thePartsOfACodecCount() {
         Function<Codec<?>, Long> version =
-                part -> FunctionVersion.of(Object::toString, false, Codecs.utf8(), OrderedCodecs.tuple(part));
+                part -> FunctionVersion.of(Object::toString, false, Codecs.utf8(), OrderedCodecs.tuple(part))
+                        .number();
         assertThat(version.apply(OrderedCodecs.string()))
                 .isEqualTo(version.apply(OrderedCodecs.string()))
                 .isNotEqualTo(version.apply(OrderedCodecs.descending(OrderedCodecs.string())));

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -70,6 +71,19 @@ class ReplicaIndexTest {
             write.run();
             index.close();
             assertThat(free).hasValue(backlogBytes);
+        }
+    }
+
+    /** Reading all slots would take 32 turns. */
+    @Test
+    void theIndexOfAnEmptyMapIsBuiltInOneTurn() {
+        try (var machine = ShardStateMachine.create(
+                0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageKind.HEAP, StorageOptions.DEFAULTS)) {
+            ReplicaIndex index = new ReplicaIndex(machine, PREFIX, new AtomicLong(1 << 20), () -> {});
+            index.changes.start();
+            takeTurn(index, () -> {});
+            assertThat(index.isBuilt()).isTrue();
+            index.close();
         }
     }
 

@@ -159,6 +159,35 @@ class IndexSimulationTest {
     }
 
     @Test
+    void entriesWhoseTermsCannotBeEncodedAreCountedAndLogged() {
+        Scripts.script(life -> {
+            Instance member = life.startSettled(1).get(0);
+            Instance scanning = life.startOutsider(life.database, true);
+            scanning.awaitReady();
+            for (Instance caller : List.of(member, scanning)) {
+                caller.tell(node -> {
+                    var map = node.map("odd", OrderedCodecs.int64(), Codecs.utf8());
+                    map.putAll(Map.of(1L, "good", 4711L, "classified", 4712L, "classified"));
+                    var index =
+                            map.index(caller.hostName(), OrderedCodecs.string(), value -> value.replace('f', '\uD83C'));
+                    assertThat(index.keys(9)).containsExactly(1L);
+                });
+                life.eventually(() -> assertThat(caller.warnings)
+                        .anyMatch(line -> line.matches(".*such a term is 2 .*key '471[12]'.*"))
+                        .noneMatch(line -> line.contains("classi")));
+            }
+            member.tell(node -> {
+                var map = node.map("odd", OrderedCodecs.int64(), Codecs.utf8());
+                map.removeAll(List.of(4711L, 4712L));
+                map.put(4713L, "classified");
+                member.park(61 * SECOND);
+            });
+            life.eventually(() ->
+                    assertThat(member.warnings).anyMatch(line -> line.matches(".*such a term is 1 .*key '4713'.*")));
+        });
+    }
+
+    @Test
     void aQueryDoesNotMissAnEntryWhoseExpiryIsBeingPostponed() {
         Scripts.script(life -> {
             life.isIdle = true;

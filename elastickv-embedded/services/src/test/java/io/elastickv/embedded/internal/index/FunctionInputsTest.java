@@ -1,0 +1,174 @@
+package io.elastickv.embedded.internal.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.MapIndex.Extractor;
+import io.elastickv.api.OrderedCodecs;
+import io.elastickv.embedded.internal.index.FunctionVersion.Version;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class FunctionInputsTest {
+
+    private static final Pattern SPACES = Pattern.compile(" +");
+    private static boolean lenient;
+
+    interface Rule {
+        String clean(String text);
+    }
+
+    record Cut(int length) implements Rule, UnaryOperator<String> {
+        @Override
+        public String clean(String text) {
+            return text.substring(0, length);
+        }
+
+        @Override
+        public String apply(String text) {
+            return clean(text);
+        }
+    }
+
+    static final class Strip implements Rule {
+        @Override
+        public String clean(String text) {
+            return text.strip();
+        }
+    }
+
+    static final class Injected implements Rule {
+        String suffix = "";
+
+        @Override
+        public String clean(String text) {
+            return text + suffix;
+        }
+    }
+
+    static final class Service {
+        private final Rule rule;
+        final List<String> unrelated = new ArrayList<>();
+
+        Service(Rule rule) {
+            this.rule = rule;
+        }
+
+        Extractor<String, String> function() {
+            return text -> rule.clean(text);
+        }
+    }
+
+    enum Level {
+        LOW,
+        HIGH
+    }
+
+    static class Ticket {
+        String user = "";
+        Level level = Level.LOW;
+        Instant time = Instant.EPOCH;
+
+        String getUser() {
+            return user;
+        }
+    }
+
+    private static <V> Version versionOf(Extractor<V, ?> function) {
+        return FunctionVersion.of(function, false, Codecs.utf8(), Codecs.utf8());
+    }
+
+    private static void assertProvenAndDistinct(Version one, Version same, Version other) {
+        assertThat(one.doubt()).isNull();
+        assertThat(other.doubt()).isNull();
+        assertThat(one).isEqualTo(same).isNotEqualTo(other);
+    }
+
+    private static Version ofService(Rule rule) {
+        return versionOf(new Service(rule).function());
+    }
+
+    private static Version ofCallback(UnaryOperator<String> callback) {
+        return versionOf((String text) -> Stream.of(text).map(callback).toList());
+    }
+
+    private static Version ofWords(Set<String> words) {
+        return versionOf((String text) -> words.contains(text));
+    }
+
+    @Test
+    void ordinaryFunctionsNeedNoStatedVersion() {
+        List<Extractor<Ticket, ?>> functions = List.of(
+                Ticket::getUser,
+                ticket -> ticket.user.toLowerCase(Locale.ROOT) + ticket.level.name(),
+                ticket ->
+                        SPACES.splitAsStream(ticket.user).map(word -> word + 1).toList(),
+                ticket -> ticket.time.atZone(ZoneOffset.UTC).toLocalDate(),
+                ticket -> new Cut(ticket.user.length()),
+                ticket -> switch (ticket.level) {
+                    case LOW -> 1;
+                    case HIGH -> 2;
+                });
+        assertThat(functions).map(function -> versionOf(function).doubt()).containsOnlyNulls();
+    }
+
+    @Test
+    void theClassAndTheFinalFieldsOfAnInjectedObjectCount() {
+        assertProvenAndDistinct(ofService(new Strip()), ofService(new Strip()), ofService(new Cut(1)));
+        assertProvenAndDistinct(ofService(new Cut(1)), ofService(new Cut(1)), ofService(new Cut(2)));
+        assertProvenAndDistinct(ofCallback(new Cut(1)), ofCallback(new Cut(1)), ofCallback(new Cut(2)));
+        assertProvenAndDistinct(ofWords(Set.of("a", "b")), ofWords(Set.of("a", "b")), ofWords(Set.of("a", "c")));
+    }
+
+    @Test
+    void theDefaultsOfTheJvmCountOnlyIfTheFunctionUsesThem() {
+        Locale original = Locale.getDefault(Locale.Category.FORMAT);
+        Extractor<String, String> local = text -> String.format("%S", text);
+        List<Version> before = List.of(versionOf(local), versionOf(String::strip));
+        try {
+            Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("az-AZ"));
+            assertThat(versionOf(local)).isNotEqualTo(before.get(0));
+            assertThat(versionOf(String::strip)).isEqualTo(before.get(1));
+        } finally {
+            Locale.setDefault(Locale.Category.FORMAT, original);
+        }
+        assertThat(versionOf((Instant time) -> time.atZone(ZoneId.systemDefault()))
+                        .doubt())
+                .isNull();
+    }
+
+    @Test
+    void anInputThatCannotBeComparedCausesADoubt() {
+        List<String> filledLater = new ArrayList<>();
+        assertThat(ofService(new Injected()).doubt()).contains("Injected.suffix", "not final");
+        assertThat(ofService(null).doubt()).contains("Service.rule", "null");
+        assertThat(ofService(String::strip).doubt()).contains("another lambda");
+        assertThat(versionOf(text -> lenient).doubt()).contains("lenient");
+        assertThat(versionOf(text -> System.getenv("RULE")).doubt()).contains("getenv");
+        assertThat(versionOf(text -> Boolean.getBoolean("rule")).doubt()).contains("getBoolean");
+        assertThat(versionOf(filledLater::contains).doubt()).contains("ArrayList");
+        assertThat(versionOf((Rule rule) -> rule.clean("")).doubt()).contains("unknown implementation");
+    }
+
+    @Test
+    void aCodecOfTermsThatCapturesASettingCausesADoubt() {
+        Rule rule = new Strip();
+        Codec<String> capturing = OrderedCodecs.mapped(String.class, OrderedCodecs.string(), rule::clean, text -> text);
+        Codec<String> plain = OrderedCodecs.mapped(String.class, OrderedCodecs.string(), String::strip, text -> text);
+        assertThat(FunctionVersion.of(text -> text, false, Codecs.utf8(), capturing)
+                        .doubt())
+                .isNotNull();
+        assertThat(FunctionVersion.of(text -> text, false, Codecs.utf8(), plain).doubt())
+                .isNull();
+    }
+}
