@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Copies the keys of a running Redis server. The command uses a Redis port, and does not join the cluster. */
+/** Copies keys from or to a Redis server. The command uses a Redis port, and does not join the cluster. */
 @Command(
         name = "copy-redis",
         sortOptions = false,
-        description = "Copies the keys of a running Redis server to the cluster, through the Redis port of a node.")
+        description = "Copies keys from a Redis server to the Redis port of a node, or in the other direction.")
 final class CopyRedisCommand extends Subcommand {
 
     private static final int MAX_THREADS = 256;
@@ -26,7 +26,7 @@ final class CopyRedisCommand extends Subcommand {
             names = "--from",
             paramLabel = "URL",
             required = true,
-            description = "The Redis server, as redis://[USER[:PASSWORD]@]HOST[:PORT], or rediss://... for TLS. The"
+            description = "The source, as redis://[USER[:PASSWORD]@]HOST[:PORT], or rediss://... for TLS. The"
                     + " default password is the environment variable ELASTICKV_FROM_PASSWORD.")
     private String from = "";
 
@@ -34,18 +34,18 @@ final class CopyRedisCommand extends Subcommand {
             names = "--to",
             paramLabel = "URL",
             required = true,
-            description = "The Redis port of a node, in the same form. The default password is the environment"
+            description = "The target, in the same form. The default password is the environment"
                     + " variable ELASTICKV_TO_PASSWORD.")
     private String to = "";
 
     @Option(
             names = "--from-tls",
             paramLabel = "DIR",
-            description = "A directory with the ca.crt that signed the Redis server's certificate, and with tls.crt and"
+            description = "A directory with the ca.crt that signed the source's certificate, and with tls.crt and"
                     + " tls.key if the server requires a client certificate. Default: the JVM's trust store")
     private @Nullable Path fromCertificates;
 
-    @Option(names = "--to-tls", paramLabel = "DIR", description = "A directory like --from-tls, for the node.")
+    @Option(names = "--to-tls", paramLabel = "DIR", description = "A directory like --from-tls, for the target.")
     private @Nullable Path toCertificates;
 
     @Option(names = "--db", paramLabel = "N", split = ",", description = "The databases to copy. Default: all")
@@ -59,7 +59,7 @@ final class CopyRedisCommand extends Subcommand {
 
     @Option(
             names = "--over-existing",
-            description = "Replaces the keys that the cluster already has. By default, such keys stay unchanged.")
+            description = "Replaces the keys that the target already has. By default, such keys stay unchanged.")
     private boolean overExisting;
 
     @Option(

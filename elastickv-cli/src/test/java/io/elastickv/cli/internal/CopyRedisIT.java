@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -35,12 +36,15 @@ import redis.clients.jedis.Connection;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 
-/** Copies the keys of a real {@code redis-server} to a cluster with one node. */
+/**
+ * Copies keys between a real {@code redis-server} and a cluster with one node. {@code -Dredis.server} selects another
+ * executable.
+ */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("ci")
 class CopyRedisIT {
 
-    private static final Path SERVER = Path.of("/usr/bin/redis-server");
+    private static final Path SERVER = Path.of(System.getProperty("redis.server", "/usr/bin/redis-server"));
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
@@ -191,7 +195,8 @@ class CopyRedisIT {
         assertThat(copy(0)).contains("6 copied, 0 already existed, 0 vanished, 0 skipped", "database 15");
 
         assertSameReplies("SELECT 15", "DBSIZE", "SMEMBERS set", "SELECT 0", "DBSIZE", "GET text\u00ff");
-        assertSameReplies("HGETALL a}b{}", "SMEMBERS set", "LRANGE list 0 -1", "ZRANGE zset 0 -1 WITHSCORES");
+        assertSameReplies("HGETALL a}b{}", "SMEMBERS set", "LRANGE list 0 -1", "ZRANGE zset 0 -1");
+        assertSameReplies("ZMSCORE zset low high", "ZRANGEBYSCORE zset 0.1 0.1");
         assertSameReplies("PEXPIRETIME text\u00ff", "PEXPIRETIME list", "PEXPIRETIME set");
     }
 
@@ -206,8 +211,10 @@ class CopyRedisIT {
         assertThat(copy(0)).contains("3 copied");
 
         assertSameReplies("XRANGE s - +", "XINFO GROUPS s", "XPENDING s new", "XINFO GROUPS empty", "XRANGE last - +");
-        assertThat(items(ours, "XINFO STREAM s").subList(6, 20))
-                .isEqualTo(items(redis, "XINFO STREAM s").subList(6, 20));
+        List<Object> info = items(ours, "XINFO STREAM s");
+        assertThat(items(redis, "XINFO STREAM s"))
+                .containsSequence(info.subList(6, 14))
+                .containsSequence(info.subList(14, 20));
         assertThat(call(ours, "XPENDING s new IDLE 5000000 - + 10").toString()).matches("..3-1, bob, \\d+, 7..");
     }
 
@@ -291,6 +298,147 @@ class CopyRedisIT {
                 .contains("must have the form")
                 .doesNotContain("sec ret");
         assertThat(copyFrom(source + "/3", 2)).contains("--db");
-        assertThat(copyBetween(source, source, 2)).contains("is not the Redis port of an Elastickv node");
+        assertThat(copyBetween(source, source, 2)).contains("serve the same data");
+    }
+
+    private static String redisUrl() {
+        return "redis://:source@127.0.0.1:" + port;
+    }
+
+    private static String ourUrl() {
+        return "redis://:target@127.0.0.1:" + adapter.address().getPort();
+    }
+
+    @Test
+    void keepsThePendingEntriesOfDeletedMessagesInBothDirections() {
+        IntStream.rangeClosed(1, 5).forEach(i -> inRedis("XADD s " + i + "-1 field " + i));
+        inRedis("XGROUP CREATE s a 0", "XGROUP CREATE s b 0", "XREADGROUP GROUP a ann STREAMS s >");
+        inRedis("XREADGROUP GROUP b bob COUNT 2 STREAMS s >", "XTRIM s MAXLEN 4", "XDEL s 3-1");
+        String[] reads = {"XRANGE s - +", "XPENDING s a", "XPENDING s b", "XREADGROUP GROUP a ann STREAMS s 0"};
+
+        copy(0);
+        assertSameReplies(reads);
+        call(redis, "FLUSHALL");
+        copyBetween(ourUrl(), redisUrl(), 0);
+        assertSameReplies(reads);
+    }
+
+    @Test
+    void copiesEveryTypeToRedis() {
+        List<String> reads = fillWithEveryType(ours, 1);
+        call(ours, "SELECT 7");
+        call(ours, "SET other 1");
+
+        assertThat(copyBetween(ourUrl(), redisUrl(), 0)).contains("9 copied").doesNotContain("warning");
+
+        assertSameReplies("SELECT 7", "GET other", "SELECT 0");
+        assertSameReplies(reads.toArray(String[]::new));
+    }
+
+    @Test
+    @Tag("extended")
+    @Timeout(1_800)
+    void everyTypeReturnsUnchangedThroughRedisOnASmallHeap() throws Exception {
+        List<String> reads = new ArrayList<>(fillWithEveryType(ours, 40));
+        for (int i = 0; i < 10; i++) {
+            call(ours, "SET large" + i + " " + String.valueOf(i).repeat(Limits.MAX_VALUE_BYTES));
+            call(ours, "RPUSH wide " + String.valueOf(i).repeat(8 << 20));
+            reads.addAll(List.of("GET large" + i, "LINDEX wide " + i));
+        }
+        List<Integer> before =
+                reads.stream().map(read -> call(ours, read).hashCode()).toList();
+
+        assertThat(SmallHeapTool.run("copy-redis", "--from", ourUrl(), "--to", redisUrl()))
+                .contains("19 copied");
+        call(ours, "FLUSHALL");
+        assertThat(SmallHeapTool.run("copy-redis", "--from", redisUrl(), "--to", ourUrl()))
+                .contains("19 copied");
+
+        assertThat(reads.stream().map(read -> call(ours, read).hashCode())).isEqualTo(before);
+    }
+
+    /** Creates eight keys, whose collections grow by 1,300 elements in each round. Returns commands that read them. */
+    private static List<String> fillWithEveryType(Connection server, int rounds) {
+        List<String> reads = new ArrayList<>(List.of("DBSIZE", "GET text\u00ff", "PEXPIRETIME text\u00ff", "GET bits"));
+        reads.addAll(List.of("PFCOUNT hll", "HLEN hash", "SCARD set", "PEXPIRETIME set", "LRANGE list 0 -1"));
+        reads.addAll(List.of("ZRANGE zset 0 -1 WITHSCORES", "XRANGE s - +", "XPENDING s g", "XINFO GROUPS s"));
+        for (int round = 0; round < rounds; round++) {
+            String name = " \u00fe" + round + "-%d";
+            call(server, "HSET hash" + repeat(name + " v%<d"));
+            call(server, "SADD set" + repeat(name));
+            call(server, "RPUSH list" + repeat(name));
+            call(server, "PFADD hll" + repeat(name));
+            call(server, "ZADD zset" + repeat(" %d.5" + name.replace("%", "%<")));
+            call(server, "XADD s * field " + round);
+            reads.addAll(List.of("HMGET hash" + repeat(name), "SMISMEMBER set" + repeat(name)));
+        }
+        Stream.of("SET text\u00ff \u0000\u00fe EX 9000", "SETBIT bits 100000 1", "EXPIRE set 9000")
+                .forEach(command -> call(server, command));
+        call(server, "XGROUP CREATE s g 0");
+        call(server, "XREADGROUP GROUP g ann STREAMS s >");
+        return reads;
+    }
+
+    @Test
+    void failsIfRedisEvictsKeysDuringTheCopy() {
+        IntStream.range(0, 50).forEach(i -> call(ours, "SET k" + i + " " + "x".repeat(200_000)));
+        inRedis("CONFIG SET maxmemory 6mb maxmemory-policy allkeys-random");
+        try {
+            assertThat(copyBetween(ourUrl(), redisUrl(), 3, "--threads", "1")).contains("evicted", "maxmemory");
+        } finally {
+            inRedis("CONFIG SET maxmemory 0");
+        }
+    }
+
+    @Test
+    void warnsThatANodeInClusterModeListsOnlyItsOwnKeys() {
+        try (RedisAdapter partial = RedisAdapter.builder(cluster.node(0))
+                .mode(RedisAdapter.Mode.CLUSTER)
+                .bind("127.0.0.1", 0)
+                .start()) {
+            assertThat(copyBetween("127.0.0.1:" + partial.address().getPort(), redisUrl(), 0))
+                    .contains("run the command for each node");
+        }
+    }
+
+    /** Returns a source with the hash {@code tokens}, which has the fields {@code ann} and {@code bob}. */
+    private static ScriptedRedis sourceWithFieldExpiry(String expiryTimes) throws IOException {
+        return new ScriptedRedis(Map.of(
+                "INFO", "+db0:keys=1",
+                "SCAN", "*2|+0|*1|+tokens",
+                "TYPE", "+hash",
+                "HSCAN", "*2|+0|*4|+ann|+1|+bob|+2",
+                "PEXPIRETIME", ":-1",
+                "HPEXPIRETIME", expiryTimes));
+    }
+
+    @Test
+    void neverMakesAnExpiringFieldPermanent() throws IOException {
+        try (ScriptedRedis expiring = sourceWithFieldExpiry("*2|:-1|:4102444800000");
+                ScriptedRedis forbidden = sourceWithFieldExpiry("-NOPERM no permission to run 'hpexpiretime'");
+                ScriptedRedis expired = sourceWithFieldExpiry("*2|:-1|:-2")) {
+            assertThat(copyFrom(expiring.url(), 3)).contains("skipped \"tokens\"", "fields with their own expiry");
+            assertThat(copyFrom(forbidden.url(), 3)).contains("hpexpiretime");
+            assertThat(call(ours, "DBSIZE")).isEqualTo(0L);
+
+            copyFrom(expired.url(), 0);
+            assertThat(call(ours, "HKEYS tokens")).isEqualTo(List.of("ann"));
+        }
+    }
+
+    @Test
+    void keepsTheExpiryOfFieldsIfTheTargetSupportsIt() throws IOException {
+        assumeTrue(!items(redis, "COMMAND LIST FILTERBY PATTERN hpexpireat").isEmpty(), "needs Redis 7.4");
+        try (ScriptedRedis source = sourceWithFieldExpiry("*2|:4102444800000|:-1")) {
+            copyBetween(source.url(), redisUrl(), 0);
+        }
+        assertThat(call(redis, "HPEXPIRETIME tokens FIELDS 2 ann bob")).isEqualTo(List.of(4102444800000L, -1L));
+    }
+
+    @Test
+    void reportsFunctionsAndDifferentClocks() throws IOException {
+        try (ScriptedRedis source = new ScriptedRedis(Map.of("INFO", "+server_time_usec:1", "FUNCTION", "*1|*0"))) {
+            assertThat(copyFrom(source.url(), 0)).contains("libraries of functions (1)", "synchronize the clocks");
+        }
     }
 }

@@ -36,7 +36,7 @@ public final class CopyReport {
             case VANISHED -> vanished++;
             case EXISTING -> {
                 if (existing++ < MAX_LISTED_KEYS) {
-                    existingKeys.add(new Key(database, Bytes.copyOf(key), "the cluster already has the key"));
+                    existingKeys.add(new Key(database, Bytes.copyOf(key), "the target already has the key"));
                 }
             }
         }

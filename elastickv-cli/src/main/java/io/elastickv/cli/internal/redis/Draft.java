@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A temporary key in the cluster, in which a collection is assembled before the collection gets its real name. Clients
+ * A temporary key in the target, in which a collection is assembled before the collection gets its real name. Clients
  * therefore never see half of a collection. The temporary key expires, so an interrupted copy leaves nothing behind.
  * Not thread-safe.
  */
@@ -34,6 +34,7 @@ final class Draft {
     private final Link target;
     private final byte[] key;
     private final String name;
+    private final int firstCount;
     private final List<List<Object>> pending = new ArrayList<>();
     private long pendingBytes;
     private int pendingElements;
@@ -41,7 +42,9 @@ final class Draft {
     private long totalElements;
     private boolean stored;
 
-    Draft(Link target, byte[] key) {
+    /** @param estimatedBytes the approximate size of the collection, or 0 if the size is unknown */
+    Draft(Link target, byte[] key, long estimatedBytes) {
+        this.firstCount = estimatedBytes > MAX_PIECE_BYTES ? 1 : 16;
         this.target = target;
         this.key = key;
         this.name = "{" + TAGS[KeySlot.of(key)] + "}copy-redis:" + UUID.randomUUID();
@@ -54,20 +57,20 @@ final class Draft {
     /** Returns how many elements to read next, so that a reply has about the size of a piece. */
     long nextCount() {
         return totalElements == 0
-                ? 16
+                ? firstCount
                 : Math.max(1, Math.min(MAX_PIECE_ELEMENTS, MAX_PIECE_BYTES / (1 + totalBytes / totalElements)));
     }
 
     /** Adds one element with a command that takes any number of elements, such as {@code SADD}. */
     void addElement(String command, Object... element) {
         makeRoom(List.of(element));
-        if (pending.isEmpty()) {
+        if (pending.isEmpty() || !pending.get(pending.size() - 1).get(0).equals(command)) {
             pending.add(new ArrayList<>(List.of(command, name)));
         }
-        pending.get(0).addAll(List.of(element));
+        pending.get(pending.size() - 1).addAll(List.of(element));
     }
 
-    /** Adds a complete command. A draft uses either this method or {@link #addElement}. */
+    /** Adds a complete command. */
     void addCommand(List<Object> command) {
         makeRoom(command);
         pending.add(command);
@@ -96,7 +99,7 @@ final class Draft {
         boolean continued = stored;
         stored = true;
         if (Link.number(target.transact(pending).get(0)) == 0 && continued) {
-            throw new KeyException("the temporary key in the cluster expired or was deleted during the copy");
+            throw new KeyException("the temporary key in the target expired or was deleted during the copy");
         }
         pending.clear();
         pendingBytes = 0;

@@ -7,7 +7,7 @@ import static io.elastickv.cli.internal.redis.Link.text;
 import io.elastickv.api.Limits;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** Copies keys of one database, one at a time, over its own pair of connections. Not thread-safe. */
 final class KeyCopier {
@@ -15,9 +15,9 @@ final class KeyCopier {
     /** The result of copying a key that was not skipped. */
     enum Outcome {
         COPIED,
-        /** The cluster already has the key, and the key was left unchanged. */
+        /** The target already has the key, and the key was left unchanged. */
         EXISTING,
-        /** The key expired or was deleted in Redis after the scan had found the key. */
+        /** The key expired or was deleted in the source after the scan had found the key. */
         VANISHED
     }
 
@@ -26,12 +26,16 @@ final class KeyCopier {
     private final Link source;
     private final Link target;
     private final boolean replace;
+    private final MemoryBudget memory;
+    private final HashCopier hashes;
     private boolean reportsExpiryTimes = true;
 
-    KeyCopier(Link source, Link target, boolean replace) {
+    KeyCopier(Link source, Link target, boolean replace, MemoryBudget memory) {
         this.source = source;
         this.target = target;
         this.replace = replace;
+        this.memory = memory;
+        this.hashes = new HashCopier(source, target);
     }
 
     /**
@@ -45,7 +49,11 @@ final class KeyCopier {
         }
         String type = text(source.call("TYPE", key));
         if (type.equals("string")) {
-            return copyString(key);
+            long length = number(source.call("STRLEN", key));
+            if (length > Limits.MAX_VALUE_BYTES) {
+                throw new KeyException("too large: the string has more than " + Limits.MAX_VALUE_BYTES + " bytes");
+            }
+            return memory.spend(length, () -> copyString(key));
         }
         if (type.equals("none")) {
             return Outcome.VANISHED;
@@ -53,7 +61,12 @@ final class KeyCopier {
         if (!replace && number(target.call("EXISTS", key)) == 1) {
             return Outcome.EXISTING;
         }
-        Draft draft = new Draft(target, key);
+        Object usage = source.callIfPossible("MEMORY", "USAGE", key);
+        long bytes = usage == null ? 0 : number(usage);
+        return memory.spend(bytes, () -> copyCollection(type, key, new Draft(target, key, bytes)));
+    }
+
+    private Outcome copyCollection(String type, byte[] key, Draft draft) {
         try {
             copyElements(type, key, draft);
             long expiresAt = draft.complete() ? expiresAt(key) : NO_KEY;
@@ -72,9 +85,6 @@ final class KeyCopier {
     }
 
     private Outcome copyString(byte[] key) {
-        if (number(source.call("STRLEN", key)) > Limits.MAX_VALUE_BYTES) {
-            throw new KeyException("too large: the string has more than " + Limits.MAX_VALUE_BYTES + " bytes");
-        }
         Object value = source.call("GET", key);
         long expiresAt = expiresAt(key);
         if (value == null || expiresAt == NO_KEY) {
@@ -90,7 +100,7 @@ final class KeyCopier {
         return target.call(set.toArray()) == null ? Outcome.EXISTING : Outcome.COPIED;
     }
 
-    /** Returns the key's expiry in Redis as a Unix time, -1 if the key does not expire, or {@link #NO_KEY}. */
+    /** Returns the key's expiry in the source as a Unix time, -1 if the key does not expire, or {@link #NO_KEY}. */
     private long expiresAt(byte[] key) {
         Object time = reportsExpiryTimes ? source.callIfPossible("PEXPIRETIME", key) : null;
         if (time != null) {
@@ -103,25 +113,29 @@ final class KeyCopier {
 
     private void copyElements(String type, byte[] key, Draft draft) {
         switch (type) {
-            case "hash" -> scan("HSCAN", 2, key, draft, (field, value) -> draft.addElement("HSET", field, value));
-            case "set" -> scan("SSCAN", 1, key, draft, (member, same) -> draft.addElement("SADD", member));
-            case "zset" -> scan("ZSCAN", 2, key, draft, (member, score) -> draft.addElement("ZADD", score, member));
+            case "hash" -> scan("HSCAN", key, draft, items -> hashes.copy(key, items, draft));
+            case "set" -> scan("SSCAN", key, draft, items -> items.forEach(member -> draft.addElement("SADD", member)));
+            case "zset" -> scan("ZSCAN", key, draft, items -> addScoredMembers(items, draft));
             case "list" -> copyList(key, draft);
             case "stream" -> new StreamCopier(source, key, draft).copy();
-            default -> throw new KeyException("the type " + type + " belongs to a Redis module");
+            default ->
+                throw new KeyException("the type " + type + " belongs to a Redis module, or is newer than Redis 7");
         }
     }
 
-    /** Scans a collection whose elements have {@code width} items, and passes each element's first and last item. */
-    private void scan(String command, int width, byte[] key, Draft draft, BiConsumer<Object, Object> action) {
+    private static void addScoredMembers(List<Object> items, Draft draft) {
+        for (int i = 0; i < items.size(); i += 2) {
+            draft.addElement("ZADD", items.get(i + 1), items.get(i));
+        }
+    }
+
+    /** Scans a collection, and passes on the items of each reply. */
+    private void scan(String command, byte[] key, Draft draft, Consumer<List<Object>> action) {
         String cursor = "0";
         do {
             List<Object> reply = list(source.call(command, key, cursor, "COUNT", draft.nextCount()));
             cursor = text(reply.get(0));
-            List<Object> items = list(reply.get(1));
-            for (int i = 0; i < items.size(); i += width) {
-                action.accept(items.get(i), items.get(i + width - 1));
-            }
+            action.accept(list(reply.get(1)));
         } while (!cursor.equals("0"));
     }
 

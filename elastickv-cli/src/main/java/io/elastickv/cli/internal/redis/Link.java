@@ -44,13 +44,23 @@ final class Link implements AutoCloseable {
         return callAll(List.of(List.of(words))).get(0);
     }
 
-    /** Runs a command that older servers do not know, or that a user may lack the permission for. */
+    /** Runs a command that the copy can do without. Returns null if the server refuses the command. */
     @Nullable
     Object callIfPossible(Object... words) {
+        return callUnless("(?s)(NOPERM|ERR).*", words);
+    }
+
+    /** Runs a command, and returns null if the server does not know the command. A missing permission is a failure. */
+    @Nullable
+    Object callIfKnown(Object... words) {
+        return callUnless("(?s)ERR unknown command.*", words);
+    }
+
+    private @Nullable Object callUnless(String toleratedErrors, Object... words) {
         send(List.of(words));
         Object reply = guarded(() -> connection.getMany(1)).get(0);
         return reply instanceof JedisDataException error
-                        && String.valueOf(error.getMessage()).matches("(?s)(NOPERM|ERR unknown command).*")
+                        && String.valueOf(error.getMessage()).matches(toleratedErrors)
                 ? null
                 : checked(reply);
     }

@@ -6,8 +6,6 @@ import static io.elastickv.cli.internal.redis.Link.text;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -15,23 +13,19 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Scans the databases of a Redis server, and lets several threads copy the keys that the scan finds. */
 public final class RedisCopy {
 
-    private static final int CLUSTER_DATABASES = 16;
     private static final int KEYS_PER_SCAN = 1_000;
-    private static final Pattern DATABASE_LINE = Pattern.compile("(?m)^db(\\d+):");
-    private static final String ELASTICKV = "server_name:elastickv";
 
     /**
      * The settings of a copy.
      *
      * @param databases the databases to copy, or an empty list for all databases that have keys
      * @param pattern the pattern that a key must match, in the syntax of {@code SCAN}
-     * @param replace whether to overwrite the keys that the cluster already has
+     * @param replace whether to overwrite the keys that the target already has
      */
     public record Options(
             Endpoint from, Endpoint to, List<Integer> databases, String pattern, boolean replace, int threads) {}
@@ -50,6 +44,7 @@ public final class RedisCopy {
     private final Options options;
     private final Listener listener;
     private final CopyReport report = new CopyReport();
+    private final MemoryBudget memory = new MemoryBudget();
 
     public RedisCopy(Options options, Listener listener) {
         this.options = options;
@@ -59,12 +54,12 @@ public final class RedisCopy {
     /**
      * Copies the keys and returns the results.
      *
-     * @throws IllegalArgumentException if the target is not Elastickv, or a database does not exist in the cluster
-     * @throws IllegalStateException if a server fails or cannot be reached
+     * @throws IllegalArgumentException if the target is unsuitable, or lacks a database
+     * @throws IllegalStateException if a server fails or cannot be reached, or if the target has evicted keys
      */
     public CopyReport.Totals run() throws InterruptedException {
-        SortedSet<Integer> databases = checkServers();
-        for (int database : databases) {
+        ServerChecks checks = new ServerChecks(options, listener::warning);
+        for (int database : checks.beforeCopy()) {
             try {
                 copyDatabase(database);
             } catch (IllegalStateException e) {
@@ -74,43 +69,13 @@ public final class RedisCopy {
                         e);
             }
         }
+        long evicted = checks.evictedDuringCopy();
+        if (evicted > 0) {
+            throw new IllegalStateException(options.to + " evicted " + evicted + " keys during the copy ("
+                    + report.totals().describe() + "), so copied keys may be missing; raise its maxmemory and repeat"
+                    + " the command");
+        }
         return report.totals();
-    }
-
-    /** Checks both servers before anything is written, and returns the databases to copy. */
-    private SortedSet<Integer> checkServers() {
-        SortedSet<Integer> databases = new TreeSet<>(options.databases);
-        try (Link source = new Link(options.from);
-                Link target = new Link(options.to)) {
-            if (!isElastickv(target)) {
-                throw new IllegalArgumentException(options.to + " is not the Redis port of an Elastickv node");
-            }
-            Object reply = source.callIfPossible("INFO");
-            String info = reply == null ? "" : text(reply);
-            if (info.contains("cluster_enabled:1") && !info.contains(ELASTICKV)) {
-                listener.warning(options.from + " is one node of a Redis Cluster: run the command for each master");
-            }
-            if (databases.isEmpty()) {
-                if (reply == null) {
-                    throw new IllegalArgumentException(
-                            options.from + " does not allow INFO, which lists the databases: name them with --db");
-                }
-                DATABASE_LINE.matcher(info).results().forEach(line -> databases.add(Integer.valueOf(line.group(1))));
-            }
-        }
-        for (int database : databases) {
-            if (database < 0 || database >= CLUSTER_DATABASES) {
-                throw new IllegalArgumentException("database " + database + " cannot be copied, because the cluster"
-                        + " has only the databases 0 to 15: select the other databases with --db");
-            }
-        }
-        return databases;
-    }
-
-    /** Returns false if a server is known not to be Elastickv. A user without permission for INFO cannot find out. */
-    private static boolean isElastickv(Link server) {
-        Object info = server.callIfPossible("INFO", "server");
-        return info == null || text(info).contains(ELASTICKV);
     }
 
     private void copyDatabase(int database) throws InterruptedException {
@@ -148,7 +113,7 @@ public final class RedisCopy {
         }
         try (Link source = open(options.from, database);
                 Link target = open(options.to, database)) {
-            KeyCopier copier = new KeyCopier(source, target, options.replace);
+            KeyCopier copier = new KeyCopier(source, target, options.replace, memory);
             for (; key != null; key = scan.next()) {
                 try {
                     report.add(database, key, copier.copy(key));

@@ -2,6 +2,7 @@ package io.elastickv.cli.internal.redis;
 
 import static io.elastickv.cli.internal.redis.Link.list;
 import static io.elastickv.cli.internal.redis.Link.map;
+import static io.elastickv.cli.internal.redis.Link.number;
 import static io.elastickv.cli.internal.redis.Link.text;
 
 import java.util.ArrayList;
@@ -27,53 +28,86 @@ final class StreamCopier {
 
     void copy() {
         // The groups are read first, so that no group has advanced beyond the copied entries if the stream is in use.
-        List<Object> groups = list(source.call("XINFO", "GROUPS", key));
-        Map<String, Object> stream = map(source.call("XINFO", "STREAM", key));
-        String lastId = text(stream.get("last-generated-id"));
+        List<Map<String, Object>> groups = list(source.call("XINFO", "GROUPS", key)).stream()
+                .map(Link::map)
+                .toList();
         // Creating a group is the only way to create a stream without adding an entry.
         draft.addCommand(List.of("XGROUP", "CREATE", draft.name(), "new", "0", "MKSTREAM"));
         draft.addCommand(List.of("XGROUP", "DESTROY", draft.name(), "new"));
-        copyEntries(lastId);
+        groups.forEach(group -> copyGroup(nameOf(group)));
+        Map<String, Object> stream = map(source.call("XINFO", "STREAM", key));
+        if (number(stream.getOrDefault("iids-tracked", 0L)) > 0) {
+            throw new KeyException("the stream remembers the IDs of idempotent producers, which cannot be copied;"
+                    + " stop the producers, and repeat the command after the stream's idmp-duration");
+        }
+        String lastId = text(stream.get("last-generated-id"));
+        long entries = copyEntries(lastId);
         List<Object> setId = new ArrayList<>(List.of("XSETID", draft.name(), lastId));
-        addOption(setId, "ENTRIESADDED", stream.get("entries-added"));
+        addOption(setId, "ENTRIESADDED", stream.getOrDefault("entries-added", entries));
         addOption(setId, "MAXDELETEDID", stream.get("max-deleted-entry-id"));
         draft.addCommand(setId);
-        groups.forEach(group -> copyGroup(map(group)));
+        for (Map<String, Object> group : groups) {
+            List<Object> position = new ArrayList<>(
+                    List.of("XGROUP", "SETID", draft.name(), nameOf(group), text(group.get("last-delivered-id"))));
+            addOption(position, "ENTRIESREAD", group.get("entries-read"));
+            draft.addCommand(position);
+        }
     }
 
-    private void copyEntries(String lastId) {
+    /** Copies the entries up to an ID, and returns their number. */
+    private long copyEntries(String lastId) {
+        long count = 0;
         for (String from = "-"; from != null; ) {
-            List<Object> entries = list(source.call("XRANGE", key, from, lastId, "COUNT", draft.nextCount()));
+            // The draft's average also covers the small commands for the groups, so it may underestimate the entries.
+            long limit = Math.min(count + 1, draft.nextCount());
+            List<Object> entries = list(source.call("XRANGE", key, from, lastId, "COUNT", limit));
             for (Object entry : entries) {
                 List<Object> add = new ArrayList<>(
                         List.of("XADD", draft.name(), list(entry).get(0)));
                 add.addAll(list(list(entry).get(1)));
                 draft.addCommand(add);
             }
+            count += entries.size();
             from = idAfter(entries);
         }
+        return count;
     }
 
-    private void copyGroup(Map<String, Object> info) {
-        Object group = Objects.requireNonNull(info.get("name"));
-        List<Object> create =
-                new ArrayList<>(List.of("XGROUP", "CREATE", draft.name(), group, text(info.get("last-delivered-id"))));
-        addOption(create, "ENTRIESREAD", info.get("entries-read"));
-        draft.addCommand(create);
+    /**
+     * Copies a group's consumers and pending entries while the draft is still empty. {@code XCLAIM} ignores an ID that
+     * the stream lacks, but a pending message may have been deleted or trimmed. Each pending entry therefore gets a
+     * placeholder message, and the stream is emptied again afterwards.
+     */
+    private void copyGroup(Object group) {
+        draft.addCommand(List.of("XGROUP", "CREATE", draft.name(), group, "0"));
         for (Object consumer : list(source.call("XINFO", "CONSUMERS", key, group))) {
-            Object name = Objects.requireNonNull(map(consumer).get("name"));
-            draft.addCommand(List.of("XGROUP", "CREATECONSUMER", draft.name(), group, name));
+            draft.addCommand(List.of("XGROUP", "CREATECONSUMER", draft.name(), group, nameOf(map(consumer))));
         }
         for (String from = "-"; from != null; ) {
             List<Object> pending = list(source.call("XPENDING", key, group, from, "+", PENDING_PER_REQUEST));
-            for (Object item : pending) {
-                List<Object> row = list(item); // The ID, the consumer, the idle time and the delivery count.
-                List<Object> claim = new ArrayList<>(List.of("XCLAIM", draft.name(), group, row.get(1), 0, row.get(0)));
-                claim.addAll(List.of("IDLE", row.get(2), "RETRYCOUNT", row.get(3), "FORCE", "JUSTID"));
-                draft.addCommand(claim);
+            pending.forEach(row -> copyPending(group, list(row)));
+            if (!pending.isEmpty()) {
+                draft.addCommand(List.of("XTRIM", draft.name(), "MAXLEN", 0));
             }
             from = idAfter(pending);
         }
+        draft.addCommand(List.of("XSETID", draft.name(), "0-0"));
+    }
+
+    /** Copies a row of {@code XPENDING}, which has the ID, the consumer, the idle time and the delivery count. */
+    private void copyPending(Object group, List<Object> row) {
+        if (number(row.get(2)) < 0) {
+            throw new KeyException("the stream has a message that XNACK has released, which cannot be copied;"
+                    + " claim or acknowledge the message, and repeat the command");
+        }
+        draft.addCommand(List.of("XADD", draft.name(), row.get(0), "placeholder", ""));
+        List<Object> claim = new ArrayList<>(List.of("XCLAIM", draft.name(), group, row.get(1), 0, row.get(0)));
+        claim.addAll(List.of("IDLE", row.get(2), "RETRYCOUNT", row.get(3), "FORCE", "JUSTID"));
+        draft.addCommand(claim);
+    }
+
+    private static Object nameOf(Map<String, Object> info) {
+        return Objects.requireNonNull(info.get("name"));
     }
 
     /** Adds an option unless its value is null. Redis before version 7 does not report the counters of a stream. */

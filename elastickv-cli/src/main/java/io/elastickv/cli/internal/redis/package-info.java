@@ -1,4 +1,4 @@
-/** Copies the keys of a running Redis server to the Redis port of an Elastickv cluster. */
+/** Copies keys between Redis servers and the Redis ports of Elastickv clusters. */
 @NullMarked
 package io.elastickv.cli.internal.redis;
 

@@ -129,6 +129,7 @@ final class ServerInfo {
         field(text, "redis_version", ConnectionCommands.REDIS_VERSION);
         field(text, "redis_mode", server.config().mode().redisName());
         field(text, "server_name", "elastickv");
+        field(text, "elastickv_mode", server.config().mode().name().toLowerCase(Locale.ROOT));
         field(
                 text,
                 "os",
