@@ -21,15 +21,15 @@ final class BackupCommands {
                 + " bytes, as of " + exported.takenAt();
     }
 
-    private static Consumer<Backups.Progress> progress(ToolSession session) {
+    static Consumer<Backups.Progress> progress(ToolSession session) {
         ProgressLines lines = session.progress();
         return progress -> lines.report(
                 Figures.word(progress.stage()),
                 (int) (progress.fraction() * 100) + "%, " + progress.entries() + " entries");
     }
 
-    /** The arguments that export and import share. */
-    private abstract static class Transfer extends Subcommand {
+    /** The arguments that all exports and imports share. */
+    abstract static class Transfer extends Subcommand {
         @Parameters(index = "0", paramLabel = "FILE")
         Path file = Path.of("");
 

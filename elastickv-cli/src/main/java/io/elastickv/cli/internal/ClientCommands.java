@@ -71,6 +71,8 @@ public final class ClientCommands {
                 new PlacementCommands.Replication(),
                 new BackupCommands.Export(),
                 new BackupCommands.Import(),
+                new JsonLinesCommands.Export(),
+                new JsonLinesCommands.Import(),
                 new SavedStateCommands.Listing(place),
                 new SavedStateCommands.Verify(place),
                 new SavedStateCommands.Export(place),
