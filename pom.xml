@@ -75,28 +75,27 @@
         <rocksdb.version>11.8.1</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
         <logback.version>1.5.38</logback.version>
-        <netty.version>4.1.142.Final</netty.version>
+        <!-- Use the version that Vert.x uses. The Redis adapter must also run on the Netty 4.1 of Spring Boot 3. -->
+        <netty.version>4.2.22.Final</netty.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <commons-rng.version>1.6</commons-rng.version>
         <caffeine.version>3.2.4</caffeine.version>
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
-        <jline.version>3.30.16</jline.version>
+        <jline.version>3.30.17</jline.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
-        <spring-boot-4.version>4.2.0</spring-boot-4.version>
+        <spring-boot-4.version>4.2.1</spring-boot-4.version>
         <jackson.version>2.21.10</jackson.version>
         <kryo.version>5.7.1</kryo.version>
         <protobuf.version>4.32.1</protobuf.version>
-        <aws-sdk.version>2.61.4</aws-sdk.version>
+        <aws-sdk.version>2.61.7</aws-sdk.version>
         <jcache.version>1.1.1</jcache.version>
         <junit4.version>4.13.2</junit4.version>
         <!-- The compliance tests of Bucket4j must be published for this version. -->
         <bucket4j.version>8.14.0</bucket4j.version>
         <!-- The compliance tests of ShedLock must be published for this version. -->
         <shedlock.version>6.6.1</shedlock.version>
-        <vertx.version>5.0.12</vertx.version>
-        <!-- Vert.x 5 needs Netty 4.2. -->
-        <vertx-netty.version>4.2.13.Final</vertx-netty.version>
+        <vertx.version>5.2.5</vertx.version>
         <!-- These are the versions that Spring Boot 3 uses. -->
         <hibernate.version>6.6.53.Final</hibernate.version>
         <spring-framework.version>6.2.19</spring-framework.version>
@@ -110,21 +109,21 @@
         <jspecify.version>1.0.1</jspecify.version>
         <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
 
-        <!-- Test libraries. Lettuce 6 is the last major version that uses Netty 4.1. -->
+        <!-- Test libraries. Lettuce 6 is the last major version that runs on Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
-        <junit.version>5.14.4</junit.version>
+        <junit.version>5.14.5</junit.version>
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>
-        <archunit.version>1.5.0</archunit.version>
+        <archunit.version>1.5.1</archunit.version>
         <lincheck.version>3.7</lincheck.version>
         <jimfs.version>1.3.2</jimfs.version>
         <guava-testlib.version>33.8.0-jre</guava-testlib.version>
         <reactive-streams.version>1.0.4</reactive-streams.version>
         <h2.version>2.5.252</h2.version>
         <hikaricp.version>5.1.0</hikaricp.version>
-        <tomcat-jdbc.version>10.1.34</tomcat-jdbc.version>
+        <tomcat-jdbc.version>10.1.62</tomcat-jdbc.version>
         <mariadb.version>4.0.0</mariadb.version>
-        <postgresql.version>42.7.13</postgresql.version>
+        <postgresql.version>42.7.15</postgresql.version>
         <jedis.version>7.5.3</jedis.version>
         <lettuce.version>6.8.2.RELEASE</lettuce.version>
 

@@ -19,8 +19,6 @@
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.install.skip>true</maven.install.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
-        <!-- Each library checks its own dependency versions. No application uses all libraries together. -->
-        <enforcer.skip>true</enforcer.skip>
         <module.name>io.elastickv.classpath</module.name>
     </properties>
 
@@ -130,6 +128,12 @@
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-vertx</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-cli</artifactId>
             <version>${project.version}</version>
             <scope>test</scope>
         </dependency>

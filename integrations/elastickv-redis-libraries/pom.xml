@@ -28,13 +28,6 @@
         <dependencies>
             <!-- These entries keep Spring Boot from replacing the versions that the other modules use. -->
             <dependency>
-                <groupId>io.netty</groupId>
-                <artifactId>netty-bom</artifactId>
-                <version>${netty.version}</version>
-                <type>pom</type>
-                <scope>import</scope>
-            </dependency>
-            <dependency>
                 <groupId>org.junit</groupId>
                 <artifactId>junit-bom</artifactId>
                 <version>${junit.version}</version>
@@ -46,7 +39,8 @@
                 <artifactId>logback-core</artifactId>
                 <version>${logback.version}</version>
             </dependency>
-            <!-- Spring Boot's versions resolve the conflicts between the dependencies of the libraries. -->
+            <!-- Spring Boot's versions resolve the conflicts between the dependencies of the libraries. They
+                 include Netty 4.1, so these tests also show that the adapter runs on that version. -->
             <dependency>
                 <groupId>org.springframework.boot</groupId>
                 <artifactId>spring-boot-dependencies</artifactId>

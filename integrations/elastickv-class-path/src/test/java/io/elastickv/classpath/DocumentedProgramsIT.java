@@ -45,9 +45,6 @@ class DocumentedProgramsIT {
     /** This module's class path lacks Hibernate and a database. */
     private static final Set<String> NOT_COMPILED = Set.of("hibernate.md");
 
-    /** Vert.x needs Netty 4.2, but this module's class path has Netty 4.1. */
-    private static final Set<String> NOT_RUN = Set.of("vertx.md");
-
     private static final int MAX_LINES = 50;
 
     /** A program spends much of its time waiting for its node, so several programs run at once. */
@@ -158,14 +155,12 @@ class DocumentedProgramsIT {
 
         List<DynamicTest> tests = new ArrayList<>();
         for (Program program : programs) {
-            if (!NOT_RUN.contains(program.guide())) {
-                Future<List<String>> printed = RUNNERS.submit(() -> run(program, classes));
-                tests.add(dynamicTest(
-                        program.title(),
-                        () -> assertThat(printed.get(2, TimeUnit.MINUTES))
-                                .as("output of %s", program.title())
-                                .isEqualTo(program.output())));
-            }
+            Future<List<String>> printed = RUNNERS.submit(() -> run(program, classes));
+            tests.add(dynamicTest(
+                    program.title(),
+                    () -> assertThat(printed.get(2, TimeUnit.MINUTES))
+                            .as("output of %s", program.title())
+                            .isEqualTo(program.output())));
         }
         return tests.stream();
     }

@@ -43,7 +43,7 @@ class LoggingTest {
                     + "|(ch\\.qos\\.logback|org\\.apache\\.logging\\.log4j)\\..*"
                     + "|java\\.lang\\.System\\.set(Out|Err)");
 
-    private static List<Path> classPath() {
+    static List<Path> classPath() {
         String entries = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         return Stream.of(entries.split(File.pathSeparator))
                 .map(Path::of)
@@ -53,7 +53,7 @@ class LoggingTest {
 
     @Test
     void allLibrariesOfTheBomAreOnTheClassPath() throws IOException {
-        List<String> libraries = Pattern.compile("<artifactId>(elastickv-(?!parent|bom|cli)[\\w-]+)<")
+        List<String> libraries = Pattern.compile("<artifactId>(elastickv-(?!parent|bom)[\\w-]+)<")
                 .matcher(Files.readString(Path.of("../../elastickv-bom/pom.xml")))
                 .results()
                 .map(match -> match.group(1))
@@ -113,6 +113,7 @@ class LoggingTest {
                 .withImportOption(new ImportOption.DoNotIncludeTests())
                 .withImportOption(location -> location.contains("io/elastickv/")
                         && !location.contains("/shaded/")
+                        && !location.contains("io/elastickv/cli/") // The tool is an application.
                         && mentionsLogging(location))
                 .importPackages("io.elastickv");
 

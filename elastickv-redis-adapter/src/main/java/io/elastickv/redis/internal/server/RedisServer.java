@@ -31,7 +31,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
@@ -64,6 +63,10 @@ public final class RedisServer implements Server, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedisServer.class);
     private static final int BACKLOG = 511;
+
+    static {
+        NettyVersions.initializeWithoutLeak();
+    }
 
     private final ElastickvNode node;
     private final ServerConfig config;
@@ -121,7 +124,7 @@ public final class RedisServer implements Server, AutoCloseable {
         this.table = Commands.table(this);
         this.threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
-        this.loops = threads.callOnNewThread(() -> new NioEventLoopGroup(config.threads(), threads));
+        this.loops = threads.callOnNewThread(() -> NettyVersions.eventLoops(config.threads(), threads));
         this.runner = new CommandRunner(this, table, loops);
         this.pause = new Pause(loops);
         this.units = config.orderAcrossKeys() ? new CommandUnits(runner, loops) : null;
@@ -174,7 +177,8 @@ public final class RedisServer implements Server, AutoCloseable {
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childOption(ChannelOption.MESSAGE_SIZE_ESTIMATOR, HeapRegion.SIZES)
-                .childOption(ChannelOption.RCVBUF_ALLOCATOR, UnparsedInput.readSizes(config.maxClients()))
+                .childOption(ChannelOption.ALLOCATOR, NettyVersions.allocator())
+                .childOption(NettyVersions.READ_SIZES, UnparsedInput.readSizes(config.maxClients()))
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
