@@ -52,6 +52,17 @@ public interface ClusterView {
     }
 
     /**
+     * Returns the host on which the local node listens. This is the host of {@link #localAddress}, unless the node has
+     * a separate bind address, for example behind NAT.
+     *
+     * @return a host name or an IP address without brackets, which may be a wildcard such as {@code 0.0.0.0}
+     */
+    default String localBindHost() {
+        String address = localAddress();
+        return address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", "");
+    }
+
+    /**
      * Returns the local node's current information about the cluster's nodes, shards and settings. Later releases may
      * add information to the returned types.
      *

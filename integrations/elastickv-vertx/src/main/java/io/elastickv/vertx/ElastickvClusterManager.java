@@ -147,9 +147,15 @@ public final class ElastickvClusterManager implements ClusterManager {
         membership.listener = listener;
     }
 
-    /** Returns the node's host, so that the event bus by default listens on the same interface as the node. */
+    /** Returns the host on which the node listens, so that the event bus by default listens on the same interfaces. */
     @Override
     public String clusterHost() {
+        return node.cluster().localBindHost();
+    }
+
+    /** Returns the host at which other nodes reach the node, so that the event bus by default announces that host. */
+    @Override
+    public String clusterPublicHost() {
         String address = node.cluster().localAddress();
         return address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", "");
     }

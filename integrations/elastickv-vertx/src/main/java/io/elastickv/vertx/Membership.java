@@ -80,9 +80,20 @@ final class Membership {
         return ofEvent.get() != null && !nodes().contains(other) && current().contains(other);
     }
 
+    /** Returns the member that currently runs an instance, without blocking. */
+    Optional<ClusterMember> memberOf(String instance) {
+        return members().stream()
+                .filter(member -> instance.equals(member.attributes().get(ATTRIBUTE)))
+                .findAny();
+    }
+
     private List<String> current() {
+        return idsOf(members());
+    }
+
+    private List<ClusterMember> members() {
         try {
-            return registration == null ? List.of() : idsOf(node.members().list());
+            return registration == null ? List.of() : node.members().list();
         } catch (UnavailableException stopped) {
             return List.of();
         }

@@ -33,6 +33,7 @@ final class Subscriptions {
     private final Executor eventLoop;
     private final OwnEntries entries;
     private final Membership membership;
+    private final Propagation propagation;
 
     /** The sort key is the instance's ID, a slash and the consumer's sequence number. The value is empty. */
     private final PartitionedMap<String, String, String> stored;
@@ -55,12 +56,14 @@ final class Subscriptions {
         this.eventLoop = eventLoop;
         this.entries = entries;
         this.membership = membership;
+        this.propagation = new Propagation(node, id, worker, membership);
         this.stored = node.partitionedMap(
                 ElastickvClusterManager.PREFIX + "subscriptions", Codecs.utf8(), Codecs.utf8(), Codecs.utf8());
     }
 
     /** Blocks until changes are reported. */
     void start() {
+        propagation.start(this::refresh);
         watch = stored.watch()
                 .skipUnreadable(foreign -> {})
                 .listen(change -> worker.execute(() -> changed(change.key())), nodeStopped -> {
@@ -75,6 +78,7 @@ final class Subscriptions {
 
     void close() {
         closed = true;
+        propagation.close();
         Optional.ofNullable(watch).ifPresent(Watch.Registration::close);
     }
 
@@ -84,7 +88,8 @@ final class Subscriptions {
             ownChanged(address);
             return consumer.localOnly()
                     ? CompletableFuture.allOf()
-                    : entries.put(stored.async(), keyOf(address, consumer), "");
+                    : entries.put(stored.async(), keyOf(address, consumer), "")
+                            .thenCompose(written -> propagation.announce(address));
         });
     }
 
@@ -92,8 +97,19 @@ final class Subscriptions {
         return worker.start(() -> {
             own.computeIfPresent(address, (any, all) -> all.remove(consumer) && all.isEmpty() ? null : all);
             ownChanged(address);
-            return entries.remove(keyOf(address, consumer));
+            return consumer.localOnly()
+                    ? CompletableFuture.allOf()
+                    : entries.remove(keyOf(address, consumer)).thenCompose(removed -> propagation.announce(address));
         });
+    }
+
+    /** Updates what Vert.x has cached for the addresses. An address without a route is read by its next lookup. */
+    private CompletableFuture<Void> refresh(List<String> addresses) {
+        return worker.start(() -> CompletableFuture.allOf(addresses.stream()
+                .distinct()
+                .flatMap(address -> Stream.ofNullable(routes.get(address)))
+                .map(Route::refresh)
+                .toArray(CompletableFuture<?>[]::new)));
     }
 
     /** Answers from a read that starts after this call, and therefore finds every completed registration. */
@@ -148,11 +164,20 @@ final class Subscriptions {
         /** The consumers that Vert.x has cached. Vert.x does not cache an empty list. */
         private List<RegistrationInfo> published = List.of();
 
+        /** Completes when Vert.x has the result of the next read that starts. */
+        private CompletableFuture<Void> nextRead = new CompletableFuture<>();
+
         private boolean reading;
         private boolean outdated;
 
         Route(String address) {
             this.address = address;
+        }
+
+        CompletableFuture<Void> refresh() {
+            CompletableFuture<Void> result = nextRead;
+            read();
+            return result;
         }
 
         void read() {
@@ -162,6 +187,8 @@ final class Subscriptions {
             }
             reading = true;
             int waiting = lookups.size();
+            CompletableFuture<Void> thisRead = nextRead;
+            nextRead = new CompletableFuture<>();
             worker.after(
                     worker.start(this::fetch),
                     found -> {
@@ -170,14 +197,14 @@ final class Subscriptions {
                         if (waiting > 0 && published.isEmpty() && listener.wantsUpdatesFor(address)) {
                             published = current;
                         }
-                        answer(waiting, lookup -> lookup.succeed(current));
+                        answer(waiting, lookup -> lookup.succeed(current), () -> thisRead.complete(null));
                     },
                     failure -> {
                         if (!closed && !published.isEmpty()) {
                             worker.later(() ->
                                     Optional.ofNullable(routes.get(address)).ifPresent(Route::read));
                         }
-                        answer(waiting, lookup -> lookup.fail(failure));
+                        answer(waiting, lookup -> lookup.fail(failure), () -> thisRead.completeExceptionally(failure));
                     });
         }
 
@@ -192,24 +219,25 @@ final class Subscriptions {
         }
 
         /** An answer makes Vert.x send messages and call tracers, which expect a Vert.x thread. */
-        private void answer(int waiting, Consumer<Completable<List<RegistrationInfo>>> outcome) {
+        private void answer(int waiting, Consumer<Completable<List<RegistrationInfo>>> outcome, Runnable afterwards) {
             var batch = Stream.generate(lookups::remove).limit(waiting).toList();
             if (batch.isEmpty()) {
-                finish();
+                finish(afterwards);
                 return;
             }
             eventLoop.execute(() -> {
                 batch.forEach(lookup -> Worker.guarded(() -> outcome.accept(lookup)));
-                worker.execute(this::finish);
+                worker.execute(() -> finish(afterwards));
             });
         }
 
-        private void finish() {
+        private void finish(Runnable afterwards) {
             reading = false;
             if (outdated) {
                 read();
             }
             publish();
+            afterwards.run();
         }
 
         private List<RegistrationInfo> consumers() {

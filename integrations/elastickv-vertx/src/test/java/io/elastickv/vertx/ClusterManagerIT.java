@@ -25,6 +25,8 @@ import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
+import io.vertx.core.spi.cluster.RegistrationListener;
+import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import io.vertx.tests.eventbus.WrappedClusterManager;
 import java.io.File;
 import java.time.Duration;
@@ -35,6 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -201,6 +204,148 @@ final class ClusterManagerIT extends ServicesFixture {
                         writes.add(sender.vertx().eventBus().sender("churn").write("")) && churn.isDone());
         eventually(() -> writes.stream().allMatch(Future::isComplete)
                 && ask(sender, "churn").equals("last"));
+    }
+
+    /** Replaces the listener of Vert.x, and returns the number of consumers in the latest update. */
+    private static AtomicInteger consumersKnownTo(ClusterManager manager, String address, Runnable beforeUpdate) {
+        var known = new AtomicInteger();
+        manager.registrationListener(new RegistrationListener() {
+            @Override
+            public boolean wantsUpdatesFor(String other) {
+                return other.equals(address);
+            }
+
+            @Override
+            public void registrationsUpdated(RegistrationUpdateEvent event) {
+                beforeUpdate.run();
+                known.set(event.registrations().size());
+            }
+        });
+        return known;
+    }
+
+    @Test
+    void messagesFollowEveryCompletedChangeOfConsumers() {
+        var sender = join(client);
+        var receiver = join(node);
+        EventBus bus = sender.vertx().eventBus();
+        answer(sender, "room", "old");
+        assertThat(ask(sender, "room")).isEqualTo("old");
+        for (int i = 0; i < 20; i++) {
+            var first = new CompletableFuture<Object>();
+            var consumer = receiver.vertx().eventBus().consumer("room", message -> first.complete(message.body()));
+            consumer.completion().await();
+            bus.publish("room", i);
+            assertThat(first).succeedsWithin(PATIENCE).isEqualTo(i);
+
+            consumer.unregister().await();
+            assertThat(List.of(ask(sender, "room"), ask(sender, "room"))).containsOnly("old");
+        }
+    }
+
+    @Test
+    void aRegistrationWaitsForASlowInstance() {
+        var slow = join(client);
+        var here = join(node);
+        var resume = new CompletableFuture<Boolean>();
+        var updating = new CompletableFuture<Boolean>();
+        AtomicInteger known = consumersKnownTo(slow, "slow", () -> {
+            updating.complete(true);
+            resume.join();
+        });
+        var completion = here.vertx().eventBus().consumer("slow", message -> {}).completion();
+        var knownAtCompletion = completion.map(done -> known.get());
+        try {
+            assertThat(updating).succeedsWithin(PATIENCE);
+            await().during(Duration.ofMillis(300)).until(() -> !completion.isComplete());
+        } finally {
+            resume.complete(true);
+        }
+        assertThat(knownAtCompletion.await()).isOne();
+    }
+
+    @Test
+    void aRegistrationAsksAgainUntilTheOtherInstanceConfirms() {
+        var here = join(node);
+        join(client);
+        var calls = new AtomicInteger();
+        try (var handler = client.members()
+                .call(Propagation.CALL, Propagation.REQUESTS, Codecs.int64())
+                .handle(request -> calls.incrementAndGet() == 1 ? 0L : 1L)) {
+            answer(here, "again", "");
+            assertThat(calls).hasValue(2);
+        }
+    }
+
+    @Test
+    @Tag("extended")
+    void anInstanceThatNeverConfirmsDoesNotFailARegistration() {
+        var here = join(node);
+        var faulty = join(client);
+        try (var handler = client.members()
+                .call(Propagation.CALL, Propagation.REQUESTS, Codecs.int64())
+                .handle(request -> 0L)) {
+            answer(here, "unconfirmed", "answer");
+            assertThat(ask(faulty, "unconfirmed")).isEqualTo("answer");
+        }
+    }
+
+    @Test
+    void aRegistrationDoesNotWaitForAnInstanceOfTheFirstRelease() {
+        var here = join(node);
+        var old = join(client);
+        // Such an instance has no handler.
+        client.members()
+                .call(Propagation.CALL, Propagation.REQUESTS, Codecs.int64())
+                .handle(request -> 0L)
+                .close();
+        // With a wait of ten seconds each, these registrations would exceed the test's timeout.
+        IntStream.range(0, 15).forEach(i -> answer(here, "old" + i, "answer"));
+        assertThat(ask(old, "old14")).isEqualTo("answer");
+    }
+
+    @Test
+    void addressesThatExceedOneCallAreAllAnnounced() {
+        var here = join(node);
+        join(client);
+        List<String> addresses = IntStream.range(0, 60)
+                .mapToObj(i -> i + "\"é" + "\1".repeat(20_000))
+                .toList();
+        List<String> announced = new CopyOnWriteArrayList<>();
+        var resume = new CompletableFuture<Long>();
+        try (var handler = client.members()
+                .call(Propagation.CALL, Propagation.REQUESTS, Codecs.int64())
+                .handle(request -> {
+                    announced.addAll(request);
+                    return resume.join();
+                })) {
+            var completions = Future.all(addresses.stream()
+                    .map(address -> here.vertx()
+                            .eventBus()
+                            .consumer(address, message -> {})
+                            .completion())
+                    .toList());
+            eventually(() -> storedSubscriptions() >= addresses.size());
+            resume.complete(1L);
+            completions.await();
+            assertThat(addresses.stream().filter(announced::contains).count()).isEqualTo(addresses.size());
+        }
+    }
+
+    @Test
+    void theEventBusListensOnTheNodesBindHostAndAnnouncesItsPublicHost() {
+        try (ElastickvNode translated = cluster.clientBuilder("translated")
+                .address("localhost", 0)
+                .bindAddress("127.0.0.1", 0)
+                .start()) {
+            var manager = join(translated);
+            assertThat(manager.clusterHost()).isEqualTo("127.0.0.1");
+            assertThat(manager.clusterPublicHost()).isEqualTo("localhost");
+            assertThat(manager.getNodeInfo().host()).isEqualTo("localhost");
+            answer(manager, "translated", "reached");
+            assertThat(ask(join(node), "translated")).isEqualTo("reached");
+            manager.vertx().close().await();
+        }
     }
 
     @Test

@@ -124,6 +124,11 @@ public abstract class AbstractClusterView implements ClusterView {
     }
 
     @Override
+    public String localBindHost() {
+        return config.network().bindAddress().host();
+    }
+
+    @Override
     public ClusterStatus status() {
         record Known(
                 String clusterId,
