@@ -38,6 +38,11 @@
             <artifactId>spring-context</artifactId>
         </dependency>
         <dependency>
+            <groupId>org.springframework</groupId>
+            <artifactId>spring-tx</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded</artifactId>
         </dependency>

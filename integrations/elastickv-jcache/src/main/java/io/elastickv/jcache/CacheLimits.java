@@ -56,7 +56,7 @@ final class CacheLimits {
 
     /**
      * Runs the write of one entry, or returns an empty optional if the entry does not fit. An entry that will not give
-     * way may use the nodes' memory like any other data.
+     * way has more room than a copy.
      */
     <R> Optional<R> writeIfRoom(Bytes storeKey, Bytes value, CacheEntryKind kind, Supplier<R> write) {
         long bytes = (long) storeKey.length() + value.length();
@@ -71,10 +71,9 @@ final class CacheLimits {
         }
         try {
             boolean givesWay = known && eviction.rule().evicts(kind);
-            Optional<R> result = givesWay ? room.writeIfRoom(bytes, write) : Optional.empty();
-            if (result.isEmpty() && (!givesWay || needsNoRoom(storeKey, bytes))) {
-                result = Optional.of(write.get());
-            }
+            Optional<R> result = givesWay
+                    ? room.writeIfRoom(bytes, write).or(() -> writeWithoutRoom(storeKey, bytes, write))
+                    : Optional.of(room.writeState(map, bytes, () -> lengthOf(storeKey, stored(storeKey)), write));
             if (result.isPresent()) {
                 policy.maxSize().ifPresent(max -> room.limitEntries(map, max, 1).join());
             }
@@ -87,10 +86,33 @@ final class CacheLimits {
         }
     }
 
-    private boolean needsNoRoom(Bytes storeKey, long bytes) {
-        Bytes old = node.store().get(storeKey).map(VersionedValue::value).orElse(null);
-        long replacedBytes = old == null ? 0 : (long) storeKey.length() + old.length() - Envelope.HEADER_BYTES;
-        return keeps(old) || CacheRoom.of(node).fitsReserve(map, bytes, replacedBytes);
+    /** Runs a put that has found no room for a copy, if the put stores state or needs little room. */
+    private <R> Optional<R> writeWithoutRoom(Bytes storeKey, long bytes, Supplier<R> write) {
+        CacheRoom room = CacheRoom.of(node);
+        Bytes old = stored(storeKey);
+        long replacedBytes = lengthOf(storeKey, old);
+        if (keeps(old)) {
+            return Optional.of(room.writeState(map, bytes, () -> replacedBytes, write));
+        }
+        return room.fitsReserve(map, bytes, replacedBytes) ? Optional.of(write.get()) : Optional.empty();
+    }
+
+    private @Nullable Bytes stored(Bytes storeKey) {
+        return node.store().get(storeKey).map(VersionedValue::value).orElse(null);
+    }
+
+    private static long lengthOf(Bytes storeKey, @Nullable Bytes stored) {
+        return stored == null ? 0 : (long) storeKey.length() + stored.length() - Envelope.HEADER_BYTES;
+    }
+
+    /** Returns the exception for a write that has found no room and must not be skipped. */
+    OverloadedException noRoom() {
+        return CacheRoom.isCache(map) && !eviction.rule().evictsAll()
+                ? FullNode.noRoomForState(map, CacheRoom.adviceOnState(map))
+                : new OverloadedException(
+                        "The cache " + map + " has no room for the value. Try again later, or add memory to the"
+                                + " cluster.",
+                        Duration.ofSeconds(1));
     }
 
     /** Returns the {@link Envelope#deadlineMillis} of a new value. Older nodes cannot read a value with a deadline. */

@@ -196,6 +196,10 @@ final class EntryStore<K, V> {
         return !withoutRoom.contains(key);
     }
 
+    OverloadedException noRoom() {
+        return limits.noRoom();
+    }
+
     /** Removes an entry without an event, and cancels the key's cache loads. */
     void discard(Transaction transaction, Bytes key) {
         transaction.delete(loads.markerOf(key));

@@ -3,7 +3,6 @@ package io.elastickv.jcache;
 import static java.util.Objects.requireNonNull;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Versioned;
 import io.elastickv.embedded.internal.shared.CacheEntryKind;
@@ -324,10 +323,7 @@ final class Operations<K, V> {
     private static void reportNothing() {}
 
     private void reportNoRoom() {
-        throw new FailedChanges.NoRoomException(new OverloadedException(
-                "The cache " + store.map.name()
-                        + " has no room for the value. Try again later, or add memory to the cluster.",
-                java.time.Duration.ofSeconds(1)));
+        throw new FailedChanges.NoRoomException(store.noRoom());
     }
 
     private static <R> R finish(Outcome<R> outcome) {

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
@@ -13,6 +16,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.Ballast;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.eviction.LocalCaches;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.NodeInternals;
@@ -20,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.cache.Cache;
@@ -28,6 +33,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests which entries give way on a node that has room for about 110 large values. */
 class CacheEvictionIT {
@@ -107,6 +113,48 @@ class CacheEvictionIT {
             assertThat(cache.get("k")).isEqualTo(SMALL);
             cache.put("k", Bytes.utf8("w"));
             assertThat(cache.get("k")).isEqualTo(Bytes.utf8("w"));
+        }
+    }
+
+    @Test
+    void stateLeavesTheLastRoomOfANodeToOtherData() {
+        var cache = open("claims", "");
+        cache.putIfAbsent("small", SMALL);
+        assertThatThrownBy(() -> IntStream.range(0, 400).forEach(i -> cache.putIfAbsent("k" + i, LARGE)))
+                .hasCauseInstanceOf(OverloadedException.class)
+                .hasMessageContaining("elastickv.jcache.caches.claims.evictable");
+
+        Bytes larger = Bytes.copyOf(new byte[300_000]);
+        assertThatThrownBy(() -> cache.put("small", larger)).hasMessageContaining("evictable");
+        assertThatThrownBy(() -> open("kept", "false").put("k", larger)).hasMessageContaining("kept.evictable");
+        assertThat(cache.get("small")).isEqualTo(SMALL);
+        assertThat(cache.putIfAbsent("k0", LARGE)).isFalse();
+        assertThat(cache.replace("k0", LARGE)).isTrue();
+        assertThat(usedShare()).isBetween(0.9, 0.97);
+        node.store().put(SMALL, LARGE);
+    }
+
+    @Test
+    void aNodeNamesACacheWithMuchStateBeforeWritesAreRefused() {
+        // A node warns only rarely, so this test needs its own node.
+        cluster.close();
+        start();
+        node = cluster.node(0);
+        var logger = (Logger) LoggerFactory.getLogger(LocalCaches.class);
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            var cache = open("claims", "");
+            for (int i = 0; usedShare() < 0.75; i++) {
+                cache.putIfAbsent("k" + i, LARGE);
+            }
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(log.list)
+                            .anyMatch(event -> event.toString().contains("jcache.caches.claims.evictable")));
+        } finally {
+            logger.detachAppender(log);
         }
     }
 

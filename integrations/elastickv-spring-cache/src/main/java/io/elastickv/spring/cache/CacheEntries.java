@@ -21,6 +21,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.CallSpans;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
@@ -49,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * completes the node's futures. Such a thread could wait forever for a future that it must complete itself.
  */
 final class CacheEntries implements BackgroundWrites.Target {
-    static final String MAP_PREFIX = "spring.cache.";
+    static final String MAP_PREFIX = CacheRoom.SPRING_PREFIX;
 
     /**
      * The result of a read.
@@ -97,8 +98,8 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.stale = outages.staleEntries(map.name(), markers.mapName(), memory::keeps);
         this.idleExpiry =
                 settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
-        this.stateRefused = new RareWarning("A full node has refused a background put to the cache " + name + ". The"
-                + " entry is state, and keeps its previous value. Add memory to the cluster, or make"
+        this.stateRefused = new RareWarning("A nearly full node has refused a background put to the cache " + name
+                + ". The entry is state, and keeps its previous value. Add memory to the cluster, or make"
                 + " the cache evictable.");
         this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
@@ -143,8 +144,13 @@ final class CacheEntries implements BackgroundWrites.Target {
         }
     }
 
+    void announce() {
+        memory.announce();
+    }
+
     /** Records that the application has asked the cluster for a key, which protects the entry from eviction. */
     String used(String key) {
+        announce();
         memory.room().used(map.storeKey(key));
         return key;
     }

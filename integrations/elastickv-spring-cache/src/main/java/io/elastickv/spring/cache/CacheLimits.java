@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
 /** Subjects the writes of one cache to the nodes' room and to the cache's size limits. Thread-safe. */
 final class CacheLimits {
     private final CacheRoom room;
-    private final OpenCache eviction;
     private final String map;
     private final CallSpans spans;
     private final CacheSettings settings;
     private final RareWarning skipping = new RareWarning("Values are not cached, because a node is short of memory or"
             + " overloaded. Delete data, or add nodes or memory to the cluster.");
+
+    /** Null until {@link #announce} is called. */
+    private volatile @Nullable OpenCache eviction;
 
     /** Completes when eviction has caught up with the earlier writes. */
     private volatile CompletableFuture<Boolean> trimmed = CompletableFuture.completedFuture(true);
@@ -28,7 +30,6 @@ final class CacheLimits {
     CacheLimits(ElastickvNode node, String map, CacheSettings settings, CallSpans spans) {
         this.spans = spans;
         this.room = CacheRoom.of(node);
-        this.eviction = room.open(map, settings.evictable());
         this.map = map;
         this.settings = settings;
     }
@@ -37,18 +38,33 @@ final class CacheLimits {
         return room;
     }
 
+    /** Applies the setting {@code evictable} to the entries in the cluster, unless that has already happened. */
+    OpenCache announce() {
+        OpenCache open = eviction;
+        return open != null ? open : announceOnce();
+    }
+
+    private synchronized OpenCache announceOnce() {
+        OpenCache open = eviction;
+        if (open == null) {
+            open = room.open(map, settings.evictable());
+            eviction = open;
+        }
+        return open;
+    }
+
     void close() {
-        eviction.close();
+        Optional.ofNullable(eviction).ifPresent(OpenCache::close);
     }
 
     /** Returns whether eviction spares a stored value. For null, returns whether eviction spares all values. */
     boolean keeps(@Nullable Bytes value) {
-        return !eviction.rule().evicts(value == null ? CacheEntryKind.COPY : CacheEntryKind.of(map, value));
+        return !announce().rule().evicts(value == null ? CacheEntryKind.COPY : CacheEntryKind.of(map, value));
     }
 
     /**
      * Runs a write of an entry if there is room. Returns the result of the write, or empty if it was skipped. An entry
-     * that will not give way may use the nodes' memory like any other data.
+     * that will not give way has more room than a copy, and its write throws instead of being skipped.
      *
      * @param old the value that the write replaces, if known
      */
@@ -58,7 +74,10 @@ final class CacheLimits {
         if (bytes > settings.maxBytes()) {
             return Optional.empty();
         }
-        Optional<T> result = keeps(value) ? Optional.empty() : room.writeIfRoom(bytes, write);
+        if (keeps(value)) {
+            return ended(bytes, Optional.of(room.writeState(map, bytes, () -> lengthOf(key, old), write)));
+        }
+        Optional<T> result = room.writeIfRoom(bytes, write);
         return ended(bytes, result.isEmpty() && needsNoRoom(key, value, old) ? Optional.of(write.get()) : result);
     }
 
@@ -70,8 +89,14 @@ final class CacheLimits {
         if (bytes > settings.maxBytes()) {
             return skipped;
         }
+        if (keeps(value)) {
+            return spans.continueAfter(trimmed)
+                    .thenCompose(
+                            any -> room.writeStateAsync(map, bytes, lengthOf(key, old), spans.inCurrentTrace(write)))
+                    .thenApply(result -> ended(bytes, Optional.of(result)));
+        }
         return spans.continueAfter(trimmed)
-                .thenCompose(any -> keeps(value) ? skipped : room.writeIfRoomAsync(bytes, spans.inCurrentTrace(write)))
+                .thenCompose(any -> room.writeIfRoomAsync(bytes, spans.inCurrentTrace(write)))
                 .thenCompose(result -> result.isEmpty() && needsNoRoom(key, value, old)
                         ? write.get().thenApply(Optional::of)
                         : CompletableFuture.completedFuture(result))
@@ -79,9 +104,11 @@ final class CacheLimits {
     }
 
     private boolean needsNoRoom(String key, Bytes value, @Nullable Bytes old) {
-        long keyBytes = key.length();
-        return keeps(value)
-                || room.fitsReserve(map, keyBytes + value.length(), old == null ? 0 : keyBytes + old.length());
+        return room.fitsReserve(map, lengthOf(key, value), lengthOf(key, old));
+    }
+
+    private static long lengthOf(String key, @Nullable Bytes value) {
+        return value == null ? 0 : (long) key.length() + value.length();
     }
 
     private <T> Optional<T> ended(int bytes, Optional<T> result) {

@@ -49,6 +49,7 @@ public final class CacheSettings {
         boolean nullValues = true;
         boolean hashTags = true;
         boolean backgroundWrites;
+        boolean transactionAware;
 
         Options copy() {
             try {
@@ -201,6 +202,20 @@ public final class CacheSettings {
     }
 
     /**
+     * Returns settings under which {@code put}, {@code evict} and {@code clear} take effect only when the caller's
+     * Spring transaction commits. Until then, even that transaction reads the previous entries. Outside a transaction,
+     * and in a reactive transaction, the methods take effect at once.
+     *
+     * <p>{@code putIfAbsent}, {@code evictIfPresent} and {@code invalidate} always take effect at once. A value that is
+     * loaded with {@code sync = true} is cached at once, and is evicted unless the transaction commits.
+     *
+     * @return the new settings
+     */
+    public CacheSettings withTransactionAwareness() {
+        return with(changed -> changed.transactionAware = true);
+    }
+
+    /**
      * Returns settings under which a cache rejects a null value with an {@link IllegalArgumentException}, as Spring's
      * own caches do.
      *
@@ -270,6 +285,10 @@ public final class CacheSettings {
 
     boolean writesInBackground() {
         return options.backgroundWrites;
+    }
+
+    boolean isTransactionAware() {
+        return options.transactionAware;
     }
 
     Codec<String> keyCodec() {

@@ -1,7 +1,11 @@
 package io.elastickv.spring.cache;
 
+import static java.util.stream.Collectors.toUnmodifiableSet;
+
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheStatistics;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 
@@ -32,6 +37,12 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     private final Function<String, CacheSettings> settingsByName;
     private final QueueBudget queues = QueueBudget.forThisHeap();
     private final Map<String, MapCache> caches = new ConcurrentHashMap<>();
+
+    private final RareWarning unlisted = new RareWarning("The cluster could not list its caches, so the names of caches"
+            + " that only other instances have used may be missing. Try again when all shards are available.");
+
+    /** The caches that the cluster stored at the last successful listing. */
+    private volatile Set<String> stored = Set.of();
 
     /** The listeners for new caches. The monitor of this list also guards the creation of caches. */
     private final List<Consumer<String>> listeners = new ArrayList<>();
@@ -88,13 +99,31 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
             notified = caches.containsKey(name) ? List.of() : List.copyOf(listeners);
             cache = caches.computeIfAbsent(name, any -> new MapCache(node, name, settings, queues));
         }
+        // Spring Boot opens every listed cache. This manager's settings must not make another application's state
+        // evictable for that reason alone.
+        if (!stored.contains(name)) {
+            cache.announce();
+        }
         notified.forEach(listener -> listener.accept(name));
         return cache;
     }
 
+    /**
+     * Returns the names of the caches that this manager has created, and of all caches that have entries in the
+     * cluster. If the cluster does not answer within five seconds, this method logs a warning and uses the cluster's
+     * previous answer.
+     */
     @Override
     public Collection<String> getCacheNames() {
-        return Set.copyOf(caches.keySet());
+        try {
+            stored = CacheRoom.of(node).storedCaches().stream()
+                    .filter(map -> map.startsWith(CacheEntries.MAP_PREFIX))
+                    .map(map -> map.substring(CacheEntries.MAP_PREFIX.length()))
+                    .collect(toUnmodifiableSet());
+        } catch (ElastickvException e) {
+            unlisted.log(e);
+        }
+        return Stream.concat(caches.keySet().stream(), stored.stream()).collect(toUnmodifiableSet());
     }
 
     /**
@@ -131,7 +160,7 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
         Collection<String> existing;
         synchronized (listeners) {
             listeners.add(listener);
-            existing = getCacheNames();
+            existing = List.copyOf(caches.keySet());
         }
         existing.forEach(listener);
     }

@@ -20,9 +20,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
+import org.springframework.util.ClassUtils;
 
 /** A Spring cache that is stored in a distributed map. An empty {@code Optional} represents a cached null. */
 final class MapCache implements Cache {
+    /** Without this optional library, the application has no Spring transactions. */
+    private static final boolean HAS_SPRING_TX = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronization", MapCache.class.getClassLoader());
+
     private final String name;
     private final DistributedMap<String, Optional<Object>> map;
     private final CacheCounters counters = new CacheCounters();
@@ -32,6 +37,7 @@ final class MapCache implements Cache {
     private final BackgroundWrites writes;
     private final SharedLoads loads;
     private final boolean alwaysInBackground;
+    private final boolean transactionAware;
 
     MapCache(ElastickvNode node, String name, CacheSettings settings, QueueBudget queues) {
         this.name = name;
@@ -45,6 +51,12 @@ final class MapCache implements Cache {
         this.writes = new BackgroundWrites(name, near != null ? near : entries, counters, queues);
         this.loads = new SharedLoads(node, entries, writes, settings);
         this.alwaysInBackground = settings.writesInBackground();
+        this.transactionAware = settings.isTransactionAware() && HAS_SPRING_TX;
+    }
+
+    /** Applies the setting {@code evictable} to the cluster now, instead of at the first read or write. */
+    void announce() {
+        entries.announce();
     }
 
     @Override
@@ -79,14 +91,21 @@ final class MapCache implements Cache {
         return spans.call("get", () -> {
             Optional<Object> cached = read(key).value();
             try {
-                return typed(
-                        cached != null
-                                ? cached
-                                : loads.load(entries.keyOf(key), () -> spans.callApplication(() -> call(key, loader))));
+                return typed(cached != null ? cached : loads.load(entries.keyOf(key), () -> load(key, loader)));
             } catch (InterruptedException e) {
                 throw failed(key, loader, e);
             }
         });
+    }
+
+    private Optional<Object> load(Object key, Callable<?> loader) {
+        Optional<Object> value = spans.callApplication(() -> call(key, loader));
+        if (inTransaction()) {
+            // Other callers wait for this value, so it cannot be deferred. It may reflect uncommitted changes.
+            String at = entries.keyOf(key);
+            TransactionEnd.unlessCommitted(() -> evictNow(at));
+        }
+        return value;
     }
 
     @Override
@@ -123,20 +142,34 @@ final class MapCache implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        spans.run("put", () -> {
+        if (inTransaction()) {
             String at = entries.keyOf(key);
-            Bytes encoded = entries.encode(value);
-            if (mustNotBlock()) {
-                writes.write(at, encoded);
-            } else {
-                try {
-                    awaitBeforePut(at, encoded);
-                    entries.put(at, encoded);
-                } finally {
-                    invalidateNear(at);
-                }
+            TransactionEnd.defer(() -> putNow(at, value), () -> discardCopy(at));
+        } else {
+            spans.run("put", () -> write(entries.keyOf(key), entries.encode(value)));
+        }
+    }
+
+    private void putNow(String at, @Nullable Object value) {
+        spans.run("put", () -> write(at, entries.encode(value)));
+    }
+
+    private void discardCopy(String at) {
+        entries.stale.putFailed(map.storeKey(at));
+        invalidateNear(at);
+    }
+
+    private void write(String at, Bytes encoded) {
+        if (mustNotBlock()) {
+            writes.write(at, encoded);
+        } else {
+            try {
+                awaitBeforePut(at, encoded);
+                entries.put(at, encoded);
+            } finally {
+                invalidateNear(at);
             }
-        });
+        }
     }
 
     private void awaitBeforePut(String key, Bytes value) {
@@ -169,16 +202,24 @@ final class MapCache implements Cache {
 
     @Override
     public void evict(Object key) {
-        spans.run("evict", () -> evict(key, mustNotBlock()));
+        if (inTransaction()) {
+            String at = entries.keyOf(key);
+            TransactionEnd.defer(() -> evictNow(at), () -> evictNow(at));
+        } else {
+            spans.run("evict", () -> evict(entries.keyOf(key), mustNotBlock()));
+        }
+    }
+
+    private void evictNow(String at) {
+        spans.run("evict", () -> evict(at, mustNotBlock()));
     }
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return spans.call("evictIfPresent", () -> evict(key, ReactiveCallers.isCurrent()));
+        return spans.call("evictIfPresent", () -> evict(entries.keyOf(key), ReactiveCallers.isCurrent()));
     }
 
-    private boolean evict(Object key, boolean inBackground) {
-        String at = entries.keyOf(key);
+    private boolean evict(String at, boolean inBackground) {
         counters.evictions.increment();
         if (inBackground) {
             writes.write(at, null);
@@ -207,6 +248,14 @@ final class MapCache implements Cache {
 
     @Override
     public void clear() {
+        if (inTransaction()) {
+            TransactionEnd.defer(this::clearNow, this::clearNow);
+        } else {
+            clearNow();
+        }
+    }
+
+    private void clearNow() {
         spans.run("clear", () -> clear(mustNotBlock()));
     }
 
@@ -251,6 +300,10 @@ final class MapCache implements Cache {
         if (near != null) {
             near.close();
         }
+    }
+
+    private boolean inTransaction() {
+        return transactionAware && TransactionEnd.isAhead();
     }
 
     private boolean mustNotBlock() {

@@ -14,6 +14,8 @@ import io.elastickv.api.KeyInfo;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.Ballast;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -156,6 +158,45 @@ class CacheLimitsIT {
 
         assertThat(IntStream.range(0, 10))
                 .allSatisfy(key -> assertThat(cache.get(key, String.class)).isEqualTo(key < 5 ? "done" : "pending"));
+    }
+
+    @Test
+    void stateLeavesTheLastRoomOfANodeToOtherData() {
+        Cache cache = cache(DEFAULTS);
+        Cache background = cache(DEFAULTS.withBackgroundWrites());
+        cache.putIfAbsent("claimed", "pending");
+        assertThatThrownBy(() -> IntStream.range(0, 400).forEach(key -> cache.putIfAbsent(key, LARGE)))
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining("elastickv.cache.caches." + name + ".evictable");
+
+        byte[] larger = new byte[300_000];
+        assertThatThrownBy(() -> cache.put("claimed", larger)).isInstanceOf(OverloadedException.class);
+        background.put("claimed", larger);
+        assertThat(background.putIfAbsent("claimed", "second").get()).isEqualTo("pending");
+        cache.put(0, LARGE);
+        node.store().put(Bytes.utf8("other"), Bytes.copyOf(LARGE));
+        assertThat(node.admin().memory(Duration.ofSeconds(60)).get(0).full()).isFalse();
+    }
+
+    @Test
+    void aManagerKnowsTheCachesOfEarlierInstancesWithoutChangingTheirRules() {
+        cache(DEFAULTS.withEvictable(false)).put("k", "v");
+        var rules = NodeInternals.of(node);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> rules.size(HiddenKeys.SETTING).join() == 1);
+        managers.remove(0).close();
+        node.map("other", Codecs.utf8(), Codecs.utf8()).put("k", "v");
+
+        try (var later = new ElastickvCacheManager(node, DEFAULTS)) {
+            assertThat(later.getCacheNames()).contains(name).noneMatch(listed -> listed.endsWith("other"));
+            later.getCache(name).clear();
+            assertThat(stored().size()).isZero();
+            assertThat(rules.size(HiddenKeys.SETTING).join()).isEqualTo(1);
+
+            later.getCache(name).get("k");
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> rules.size(HiddenKeys.SETTING).join() == 0);
+        }
     }
 
     @Test

@@ -11,6 +11,7 @@ public final class FullNode {
     private static final String ADVICE = " is full; delete keys, give the nodes more memory, or add nodes";
 
     private static final String TOO_LARGE = " only has room for writes below ";
+    private static final String STATE = " has no room for more state";
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
     /** A transaction that supports {@link FullNode#allowReserve}. */
@@ -37,9 +38,17 @@ public final class FullNode {
                 RETRY_AFTER);
     }
 
+    /** Returns the exception for a write that would add state to a cache while a node is nearly full. */
+    public static OverloadedException noRoomForState(String map, String advice) {
+        return new OverloadedException(
+                "The cache " + map + STATE + ", because a node is nearly full and keeps its remaining room for other"
+                        + " data. " + advice,
+                RETRY_AFTER);
+    }
+
     /** Returns whether a failure says that a write was refused because a node has no room for it. */
     public static boolean isRefusal(Throwable failure) {
-        return isFull(failure) || says(failure, TOO_LARGE);
+        return isFull(failure) || says(failure, TOO_LARGE) || says(failure, STATE);
     }
 
     /** Returns whether a write was refused only in case it adds data. */

@@ -18,6 +18,8 @@ import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CacheRule;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,7 @@ public final class LocalCaches {
     private final Supplier<List<ShardStateMachine>> replicas;
     private final Supplier<Optional<MemoryInfo>> memory;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
+    private final OncePerInterval stateWarnings = new OncePerInterval(Duration.ofMinutes(10));
 
     @GuardedBy("this")
     private @Nullable MemoryLevel level;
@@ -66,6 +69,10 @@ public final class LocalCaches {
     /** The evictable part of each cache. */
     @GuardedBy("this")
     private List<Item> sizes = List.of();
+
+    /** The memory of the entries that do not give way, by the name of their map. */
+    @GuardedBy("this")
+    private final Map<String, Long> state = new HashMap<>();
 
     /** The caches whose rules are unknown. They cannot shrink, but limit the room for cache writes. */
     @GuardedBy("this")
@@ -91,12 +98,18 @@ public final class LocalCaches {
         this.replicas = replicas;
         this.memory = memory;
         this.sizesExpireNanos = store.nanoTime();
-        peers.rpc.register(
-                RpcMethods.CACHE_ROOM,
-                (from, payload, responder) -> Futures.ignore(
-                        CompletableFuture.supplyAsync(this::roomBytes, readers)
-                                .thenAccept(room -> responder.reply(ByteWriter.encode(out -> out.putVarint(room)))),
-                        "measuring the room for caches"));
+        peers.rpc.register(RpcMethods.CACHE_ROOM, (from, payload, responder) -> {
+            boolean withState = payload.hasRemaining();
+            Futures.ignore(
+                    CompletableFuture.supplyAsync(() -> encodeRoom(withState), readers)
+                            .thenAccept(responder::reply),
+                    "measuring the room for caches");
+        });
+    }
+
+    private byte[] encodeRoom(boolean withState) {
+        List<Long> rooms = withState ? List.of(roomBytes(), stateRoomBytes()) : List.of(roomBytes());
+        return ByteWriter.encode(out -> rooms.forEach(out::putVarint));
     }
 
     private synchronized long roomBytes() {
@@ -105,6 +118,39 @@ public final class LocalCaches {
             return MemoryLevel.UNLIMITED;
         }
         return now.roomBytes(now.isShort() ? excessOf(now, sizes(now)) + memoryOf(unclassified) : 0);
+    }
+
+    private synchronized long stateRoomBytes() {
+        MemoryLevel now = measure();
+        if (now == null) {
+            return MemoryLevel.UNLIMITED;
+        }
+        if (!now.isShort()) {
+            return now.stateRoomBytes(0, 0);
+        }
+        long evictableBytes = memoryOf(sizes(now));
+        return now.stateRoomBytes(stateBytes() + memoryOf(unclassified), evictableBytes);
+    }
+
+    private synchronized long stateBytes() {
+        return state.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Names the cache with the most state, long before the writes of state are refused. */
+    private synchronized void warnOfState(MemoryLevel now) {
+        long bytes = stateBytes();
+        if (bytes > now.smallBytes() && stateWarnings.tryAcquire(store.nanoTime())) {
+            String map = Collections.max(state.entrySet(), Map.Entry.comparingByValue())
+                    .getKey();
+            LOG.warn(
+                    "Node {} has used {} % of its memory for data, and {} % for state in caches, above all in {}. At"
+                            + " 95 %, caches refuse more state. {}",
+                    now.info().node(),
+                    100 * now.info().storedBytes() / Math.max(1, now.capacityBytes()),
+                    100 * bytes / Math.max(1, now.capacityBytes()),
+                    map,
+                    CacheRoom.adviceOnState(map));
+        }
     }
 
     private synchronized @Nullable MemoryLevel measure() {
@@ -124,6 +170,7 @@ public final class LocalCaches {
             sizes = CacheSample.measure(replicas.get(), CacheRoom::isCache);
             storedBytesOfSizes = now.info().storedBytes();
             unclassified.clear();
+            state.clear();
             rules.forgetOld();
             if (memoryOf(sizes) > now.negligibleBytes()) {
                 sizes = sizes.stream().map(this::evictablePart).toList();
@@ -138,7 +185,11 @@ public final class LocalCaches {
         if (rule == null) {
             unclassified.add(cache);
         }
-        return EvictableEntries.sizeOf(replicas.get(), cache, rule == null ? CacheRule.OFF : rule, probes);
+        Item evictable = EvictableEntries.sizeOf(replicas.get(), cache, rule == null ? CacheRule.OFF : rule, probes);
+        if (rule != null) {
+            state.put(ReservedKeys.mapName(cache.id()), CacheSample.memoryOf(cache) - CacheSample.memoryOf(evictable));
+        }
+        return evictable;
     }
 
     private @Nullable CacheRule ruleOf(Item cache) {
@@ -170,6 +221,9 @@ public final class LocalCaches {
     CompletableFuture<List<Candidate>> shrink(RandomGenerator random) {
         MemoryLevel now = measure();
         List<Item> caches = now != null && now.isShort() ? sizes(now) : List.of();
+        if (now != null && now.isShort()) {
+            warnOfState(now);
+        }
         if (now == null || excessOf(now, caches) <= 0) {
             return CompletableFuture.completedFuture(List.of());
         }

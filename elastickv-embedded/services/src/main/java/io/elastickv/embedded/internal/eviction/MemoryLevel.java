@@ -20,8 +20,11 @@ record MemoryLevel(MemoryInfo info, long reusableBytes) {
     private static final double SMALL = 0.05;
     private static final double ALL_SMALL = 0.1;
 
-    /** Cache writes stop below this level, so only other data can make the small caches shrink. */
+    /** Writes of copies stop below this level, so only state and other data can make the small caches shrink. */
     private static final double SHRINK_SMALL_AT = 0.97;
+
+    private static final double REFUSE_STATE_AT = 0.95;
+    private static final double REFUSE_SMALL_STATE_AT = 0.98;
 
     /** An off-heap node stores this share of its limit even if the application has used up all other memory. */
     private static final double LEAST_OFF_HEAP_SHARE = 0.05;
@@ -63,6 +66,19 @@ record MemoryLevel(MemoryInfo info, long reusableBytes) {
         return info.storedBytes() >= SHRINK_SMALL_AT * capacityBytes()
                 ? allCacheBytes - negligibleBytes()
                 : Math.max(largestCacheBytes - smallBytes(), allCacheBytes - (long) (ALL_SMALL * capacityBytes()));
+    }
+
+    /**
+     * Returns how many more bytes of state the caches may store. A full node refuses writes by itself, and lets them
+     * wait if eviction is making room.
+     */
+    long stateRoomBytes(long stateBytes, long evictableBytes) {
+        if (info.full() || info.limitBytes().isEmpty()) {
+            return UNLIMITED;
+        }
+        long lasting = info.storedBytes() - Math.max(0, evictableBytes - negligibleBytes());
+        double room = Math.max(REFUSE_STATE_AT * capacityBytes() - lasting, (double) smallBytes() - stateBytes);
+        return (long) Math.max(0, Math.min(room, REFUSE_SMALL_STATE_AT * capacityBytes() - info.storedBytes()));
     }
 
     /** Returns how many more bytes caches may store, given their {@link #excessBytes}. */

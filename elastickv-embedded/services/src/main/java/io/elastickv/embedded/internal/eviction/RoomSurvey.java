@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CacheRule;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,12 +17,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/** Asks all nodes how much room they have for caches. Thread-safe. */
+/** Asks all nodes how much room they have for the copies or for the state in caches. Thread-safe. */
 final class RoomSurvey {
     /** The least number of nodes that are assumed to write, because nodes without storage may not know each other. */
     private static final int WRITERS = 8;
 
     private static final long OLDER_NODES_POLL_NANOS = 1_000_000_000L;
+
+    /** A request with this byte asks for the room for state too. Release 0.5.0 ignores the byte. */
+    private static final byte WITH_STATE = 1;
 
     /** The room of the fullest node, and the part of it that this node may fill before the next survey. */
     record Room(long bytes, long creditBytes) {
@@ -33,6 +37,7 @@ final class RoomSurvey {
     private final Inventory inventory;
     private final SizeBounds bounds;
     private final StoredRules rules;
+    private final boolean forState;
     private final Map<String, Long> rooms = new ConcurrentHashMap<>();
     private final Map<String, MemoryLevel> olderNodes = new ConcurrentHashMap<>();
     private final AtomicBoolean shrinking = new AtomicBoolean();
@@ -40,7 +45,8 @@ final class RoomSurvey {
     private volatile boolean negligible = true;
     private volatile boolean lacksRule;
 
-    RoomSurvey(Store store, EvictionPeers peers, Inventory inventory, SizeBounds bounds) {
+    RoomSurvey(Store store, EvictionPeers peers, Inventory inventory, SizeBounds bounds, boolean forState) {
+        this.forState = forState;
         this.store = store.direct();
         this.peers = peers;
         this.inventory = inventory;
@@ -63,6 +69,34 @@ final class RoomSurvey {
     }
 
     private CompletableFuture<Void> ask(String node) {
+        return (forState ? askForState(node) : askForCopies(node))
+                .thenAccept(room -> room.ifPresent(bytes -> rooms.put(node, bytes)));
+    }
+
+    /** A node of release 0.5.0 or earlier does not say what it stores, so all its data counts as state. */
+    private CompletableFuture<Optional<Long>> askForState(String node) {
+        return peers.ask(node, RpcMethods.CACHE_ROOM, new byte[] {WITH_STATE}, RoomSurvey::decodeStateRoom)
+                .thenCompose(answer -> {
+                    Long room = answer.value();
+                    return answer.rejected() || (room != null && room < 0)
+                            ? inventory.memoryOf(node).thenApply(info -> info.map(RoomSurvey::stateRoomOfOlderNode))
+                            : CompletableFuture.completedFuture(Optional.ofNullable(room));
+                });
+    }
+
+    /** Returns the room for state, or -1 if the answer has only the room for copies. */
+    private static long decodeStateRoom(ByteBuffer answer) {
+        return ByteReader.decode("room", answer, in -> {
+            in.getVarint();
+            return in.hasRemaining() ? in.getVarint() : -1;
+        });
+    }
+
+    private static long stateRoomOfOlderNode(MemoryInfo info) {
+        return MemoryLevel.of(info, null).stateRoomBytes(info.storedBytes(), 0);
+    }
+
+    private CompletableFuture<Optional<Long>> askForCopies(String node) {
         return peers.ask(
                         node,
                         RpcMethods.CACHE_ROOM,
@@ -70,8 +104,7 @@ final class RoomSurvey {
                         answer -> ByteReader.decode("room", answer, ByteReader::getVarint))
                 .thenCompose(answer -> answer.rejected()
                         ? inventory.memoryOf(node).thenApply(info -> info.map(this::roomOfOlderNode))
-                        : CompletableFuture.completedFuture(Optional.ofNullable(answer.value())))
-                .thenAccept(room -> room.ifPresent(bytes -> rooms.put(node, bytes)));
+                        : CompletableFuture.completedFuture(Optional.ofNullable(answer.value())));
     }
 
     /** A node of an earlier release only reports its memory, and relies on the writers to shrink the caches. */

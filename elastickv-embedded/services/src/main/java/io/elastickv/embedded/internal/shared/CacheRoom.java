@@ -5,6 +5,7 @@ import io.elastickv.api.ElastickvNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The service of a node that keeps caches from displacing other data (ADR 0090). Implementations are thread-safe. */
@@ -12,8 +13,11 @@ public interface CacheRoom {
     /** The prefix of the names of the maps that hold JCache caches. */
     String JCACHE_PREFIX = "jcache|";
 
+    /** The prefix of the names of the maps that hold Spring caches. */
+    String SPRING_PREFIX = "spring.cache.";
+
     /** The prefixes of the names of the maps that hold caches. */
-    List<String> PREFIXES = List.of(JCACHE_PREFIX, "spring.cache.");
+    List<String> PREFIXES = List.of(JCACHE_PREFIX, SPRING_PREFIX);
 
     /** The service of a node that Elastickv did not create, which permits every write. */
     CacheRoom UNAVAILABLE = new CacheRoom() {};
@@ -45,6 +49,26 @@ public interface CacheRoom {
                 && !map.endsWith("default-update-timestamps-region")
                 && !map.endsWith("org.hibernate.cache.spi.TimestampsRegion")
                 && !map.endsWith("org.hibernate.cache.spi.UpdateTimestampsCache");
+    }
+
+    /** Returns the advice for a cache whose state takes much of a node's room. */
+    static String adviceOnState(String map) {
+        String cache = map.startsWith(JCACHE_PREFIX)
+                ? "jcache.caches." + map.substring(map.indexOf('|', JCACHE_PREFIX.length()) + 1)
+                : "cache.caches." + map.substring(SPRING_PREFIX.length());
+        return "Entries from putIfAbsent and similar calls are state, and so are all entries of a cache with"
+                + " evictable=false. State is never evicted. If the application can compute the entries again, set"
+                + " elastickv." + cache + ".evictable=true. Otherwise, let the entries expire, or add memory to the"
+                + " cluster.";
+    }
+
+    /**
+     * Returns the names of the maps that hold caches and have entries. Blocks for at most five seconds.
+     *
+     * @throws io.elastickv.api.ElastickvException if a shard is unavailable
+     */
+    default List<String> storedCaches() {
+        return List.of();
     }
 
     /**
@@ -86,6 +110,24 @@ public interface CacheRoom {
     /** The non-blocking form of {@link #writeIfRoom}. */
     default <T> CompletableFuture<Optional<T>> writeIfRoomAsync(long bytes, Supplier<CompletableFuture<T>> write) {
         return write.get().thenApply(Optional::of);
+    }
+
+    /**
+     * Runs the write of an entry that will not give way, unless the write would take the last few percent of a node.
+     * May wait five seconds for a measurement.
+     *
+     * @param replacedBytes returns the length of the entry that the write replaces, or 0; is called only if room is
+     *     short
+     * @throws io.elastickv.api.OverloadedException as {@link FullNode#noRoomForState} if there is no room
+     */
+    default <T> T writeState(String map, long bytes, LongSupplier replacedBytes, Supplier<T> write) {
+        return write.get();
+    }
+
+    /** The non-blocking form of {@link #writeState}. */
+    default <T> CompletableFuture<T> writeStateAsync(
+            String map, long bytes, long replacedBytes, Supplier<CompletableFuture<T>> write) {
+        return write.get();
     }
 
     /**

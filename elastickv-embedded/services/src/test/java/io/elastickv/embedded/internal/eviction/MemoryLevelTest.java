@@ -39,6 +39,17 @@ class MemoryLevelTest {
     }
 
     @Test
+    void stateLeavesTheLastPercentsUnlessItIsSmallOrCopiesCanGiveWay() {
+        offHeapCapacity(940, 940);
+        assertThat(level.stateRoomBytes(500, 0)).isEqualTo(10);
+        assertThat(level.stateRoomBytes(500, 30)).isEqualTo(20);
+        assertThat(level.stateRoomBytes(500, 100)).isEqualTo(40);
+        assertThat(level.stateRoomBytes(20, 0)).isEqualTo(30);
+        offHeapCapacity(985, 985);
+        assertThat(level.stateRoomBytes(0, 100)).isZero();
+    }
+
+    @Test
     void smallCachesShrinkOnlyIfTheyAreManyOrTheNodeIsAlmostFull() {
         offHeapCapacity(950, 950);
         assertThat(level.excessBytes(50, 100)).isZero();

@@ -66,6 +66,36 @@ interface EvictionScripts {
     }
 
     @Test
+    default void aBurstOfStateFromAllNodesLeavesRoomForOtherData() {
+        for (boolean older : List.of(false, true)) {
+            withSmallNodes(life -> {
+                life.cacheRequestFailure = older ? RpcFailure.NOT_SENT : null;
+                String claims = CacheRoom.JCACHE_PREFIX + "default|claims";
+                Bytes state = Bytes.copyOf(ByteBuffer.allocate(40_000)
+                        .putInt(2, CacheEntryKind.JCACHE_STATE)
+                        .array());
+                List<CompletableFuture<Long>> writes = new ArrayList<>();
+                for (Instance writer : life.instances) {
+                    writer.tell(node -> keys(writer.toString(), 20)
+                            .forEach(key -> writes.add(CacheRoom.of(node)
+                                    .writeStateAsync(
+                                            claims,
+                                            state.length(),
+                                            0,
+                                            () -> map(node, claims).async().put(key, state)))));
+                }
+                life.eventually(() -> assertThat(writes).allMatch(CompletableFuture::isDone));
+                assertThat(life.peakBytes).isBetween(CAPACITY * 85 / 100, CAPACITY - 1);
+                assertThat(size(life, claims))
+                        .isEqualTo(writes.stream()
+                                .filter(write -> !write.isCompletedExceptionally())
+                                .count());
+                write(life, "orders", keys("order", 1));
+            });
+        }
+    }
+
+    @Test
     default void onlyTheLargestAbandonedCacheGivesWayAlsoAfterAKill() {
         withSmallNodes(life -> {
             String timestamps = "jcache|uri|default-update-timestamps-region";
