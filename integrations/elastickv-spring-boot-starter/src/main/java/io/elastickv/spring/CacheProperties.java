@@ -19,6 +19,8 @@ import org.springframework.util.unit.DataSize;
  * @param maxLoadWait How long a call with sync=true waits for another caller's load. Default: 30s.
  * @param backgroundWrites Whether put, evict and clear return before the cluster has applied them, on all threads.
  *     Default: false.
+ * @param transactionAware Whether put, evict and clear wait for the commit of the caller's Spring transaction. Default:
+ *     false.
  * @param nullValues Whether null results are cached. Default: true.
  * @param hashTags Whether text in braces within a key determines the key's shard. Default: true.
  * @param near Settings of the near cache, which keeps entries in the memory of each instance.
@@ -33,6 +35,7 @@ record CacheProperties(
         @Nullable Boolean evictable,
         @Nullable Duration maxLoadWait,
         @Nullable Boolean backgroundWrites,
+        @Nullable Boolean transactionAware,
         @Nullable Boolean nullValues,
         @Nullable Boolean hashTags,
         @DefaultValue Near near,
@@ -47,6 +50,7 @@ record CacheProperties(
             @Nullable Boolean evictable,
             @Nullable Duration maxLoadWait,
             @Nullable Boolean backgroundWrites,
+            @Nullable Boolean transactionAware,
             @Nullable Boolean nullValues,
             @Nullable Boolean hashTags,
             @DefaultValue Near near) {}
@@ -77,6 +81,7 @@ record CacheProperties(
                 evictable,
                 maxLoadWait,
                 backgroundWrites,
+                transactionAware,
                 nullValues,
                 hashTags,
                 near);

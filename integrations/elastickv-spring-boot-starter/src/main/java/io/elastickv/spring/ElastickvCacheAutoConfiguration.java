@@ -1,14 +1,19 @@
 package io.elastickv.spring;
 
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheOptions;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.spring.CacheProperties.Near;
 import io.elastickv.spring.CacheProperties.Single;
 import io.elastickv.spring.cache.CacheSettings;
+import io.elastickv.spring.cache.CacheStatistics;
 import io.elastickv.spring.cache.ElastickvCacheManager;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -56,14 +61,31 @@ final class ElastickvCacheAutoConfiguration {
         CacheSettings defaults = settings(all, all);
         var named = new NamedProperties<>(environment, "elastickv.cache.caches", Single.class);
         named.check(own -> settings(own, all));
-        var manager = ElastickvCacheManager.withSettings(
-                node, name -> named.find(name).map(own -> settings(own, all)).orElse(defaults));
-        Binder.get(environment)
+        List<String> declared = Binder.get(environment)
                 .bind("spring.cache.cache-names", Bindable.listOf(String.class))
-                .orElse(List.of())
-                .forEach(manager::getCache);
+                .orElse(List.of());
+        // The start of the application must not wait for the cluster.
+        var started = new AtomicReference<ElastickvCacheManager>();
+        Predicate<String> exists = name -> declared.contains(name)
+                || (started.get() != null && named.names().contains(name) && isInUse(node, started.get(), name));
+        var manager = ElastickvCacheManager.withSettings(
+                node,
+                name -> named.find(name, exists).map(own -> settings(own, all)).orElse(defaults));
+        declared.forEach(manager::getCache);
         named.names().forEach(manager::getCache);
+        started.set(manager);
         return manager;
+    }
+
+    /** The manager creates a cache for each name in the properties, so only calls and entries show that one is used. */
+    private static boolean isInUse(ElastickvNode node, ElastickvCacheManager manager, String name) {
+        CacheStatistics calls = manager.statistics(name);
+        try {
+            return calls.hits() + calls.misses() + calls.puts() + calls.evictions() > 0
+                    || CacheRoom.of(node).storedCaches().contains(CacheRoom.SPRING_PREFIX + name);
+        } catch (ElastickvException unavailable) {
+            return false;
+        }
     }
 
     @Bean
@@ -84,6 +106,7 @@ final class ElastickvCacheAutoConfiguration {
                 pick(own, all, Single::maxLoadWait).map(result::withMaxLoadWait).orElse(result);
         result = pick(own, all, Single::evictable).map(result::withEvictable).orElse(result);
         result = pick(own, all, Single::backgroundWrites).orElse(false) ? result.withBackgroundWrites() : result;
+        result = pick(own, all, Single::transactionAware).orElse(false) ? result.withTransactionAwareness() : result;
         result = pick(own, all, Single::nullValues).orElse(true) ? result : result.withoutNullValues();
         result = pick(own, all, Single::hashTags).orElse(true) ? result : result.withoutHashTags();
         return pick(own.near(), all.near(), Near::enabled).orElse(false)

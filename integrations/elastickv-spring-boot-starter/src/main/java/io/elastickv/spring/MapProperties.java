@@ -3,8 +3,6 @@ package io.elastickv.spring;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.embedded.Elastickv;
 import java.time.Duration;
-import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
 
@@ -35,18 +33,6 @@ public record MapProperties(
      * @throws IllegalArgumentException if a property has an invalid value
      */
     public static void configure(Elastickv builder, Environment environment) {
-        try {
-            Binder.get(environment)
-                    .bind("elastickv.default-map-policy", MapProperties.class)
-                    .ifBound(found -> builder.defaultMapPolicy(found.toPolicy()));
-        } catch (BindException | IllegalArgumentException e) {
-            throw new IllegalArgumentException("Invalid value in elastickv.default-map-policy: " + e.getMessage(), e);
-        }
-        var maps = new NamedProperties<>(environment, "elastickv.maps", MapProperties.class);
-        maps.check(MapProperties::toPolicy);
-        maps.names()
-                .forEach(name ->
-                        builder.mapPolicy(name, maps.find(name).orElseThrow().toPolicy()));
-        builder.mapPolicies(name -> maps.open(name).map(MapProperties::toPolicy));
+        new MapPolicyProperties(environment).applyTo(builder);
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -73,7 +74,11 @@ final class NamedProperties<T extends Record> {
     private final Map<String, String> settingsByLetters = new HashMap<>();
     private final Map<String, List<Entry>> entriesByLetters = new HashMap<>();
     private final List<String> unknown = new ArrayList<>();
-    private final Set<String> opened = ConcurrentHashMap.newKeySet();
+
+    /** The names that are known to be in use, as far as they resemble the name of a property. */
+    private final Set<String> existing = ConcurrentHashMap.newKeySet();
+
+    private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
     NamedProperties(Environment environment, String prefix, Class<T> type) {
         this.type = type;
@@ -169,7 +174,7 @@ final class NamedProperties<T extends Record> {
                 property,
                 settingsByLetters.values()));
         entries().forEach(entry -> {
-            List<Entry> chosen = choose(entry.name, Set.of());
+            List<Entry> chosen = choose(entry.name, any -> false);
             try {
                 bind(chosen).ifPresent(use);
             } catch (BindException | IllegalArgumentException e) {
@@ -191,16 +196,49 @@ final class NamedProperties<T extends Record> {
 
     /** Returns the settings that all spellings of a name add up to. */
     Optional<T> find(String name) {
-        return bind(choose(name, Set.of()));
+        return find(name, any -> false);
+    }
+
+    /** Like {@link #find(String)}, without the properties that exactly spell another name that exists. */
+    Optional<T> find(String name, Predicate<String> exists) {
+        return bind(choose(name, exists));
+    }
+
+    /** Returns the settings of a name, without the properties that belong to another name that is in use. */
+    Optional<T> findOwn(String name) {
+        return find(name, existing::contains);
+    }
+
+    /** Records that a name is in use, and returns whether the name resembles the name of a property. */
+    boolean markInUse(String name) {
+        boolean resembles = entriesByLetters.containsKey(letters(name));
+        if (resembles) {
+            existing.add(name);
+        }
+        return resembles;
+    }
+
+    /** Returns whether a name gets settings from a property that may exactly spell another name. */
+    boolean borrows(String name) {
+        return choose(name, existing::contains).stream()
+                .anyMatch(entry -> entry.spelling == Spelling.RELAXED && !entry.name.equals(name));
+    }
+
+    /** Returns the names in use that have lost settings to another name in use. */
+    List<String> displaced() {
+        return existing.stream()
+                .filter(name -> !find(name).equals(findOwn(name)))
+                .toList();
     }
 
     /**
-     * Like {@link #find}, for a name that the application is opening. Once the application has opened a name exactly as
-     * a property spells it, that property applies to no other name, because its limits would delete unrelated data.
+     * Like {@link #findOwn}, for a name that the application is opening. Once a name is in use exactly as a property
+     * spells it, that property applies to no other name, because its limits would delete unrelated data.
      */
     Optional<T> open(String name) {
-        List<Entry> chosen = choose(name, opened);
-        if (!chosen.isEmpty() && opened.add(name)) {
+        List<Entry> chosen = choose(name, existing::contains);
+        markInUse(name);
+        if (!chosen.isEmpty() && logged.add(name)) {
             chosen.stream()
                     .filter(entry -> !entry.name.equals(name))
                     .forEach(entry -> LOG.info("The property {} applies to \"{}\".", entry.property, name));
@@ -209,10 +247,10 @@ final class NamedProperties<T extends Record> {
     }
 
     /** Returns the entry with the highest precedence for each setting. */
-    private List<Entry> choose(String name, Set<String> taken) {
+    private List<Entry> choose(String name, Predicate<String> taken) {
         Map<String, Entry> chosen = new LinkedHashMap<>();
         entriesByLetters.getOrDefault(letters(name), List.of()).stream()
-                .filter(entry -> entry.name.equals(name) || (entry.matches(name) && !taken.contains(entry.name)))
+                .filter(entry -> entry.name.equals(name) || (entry.matches(name) && !taken.test(entry.name)))
                 .sorted(Comparator.comparingInt(Entry::source).thenComparing(entry -> !entry.name.equals(name)))
                 .forEach(entry -> chosen.putIfAbsent(entry.setting, entry));
         return List.copyOf(chosen.values());

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private final MeetingPlaces meetingPlaces;
     private final boolean training = isTrainingRun();
     private volatile @Nullable Runnable preparer;
+    private volatile @Nullable MapPolicyProperties mapPolicies;
     private @Nullable Runnable closer;
     private @Nullable Path temporaryDirectory;
 
@@ -146,7 +148,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private Elastickv customize(Elastickv builder) {
         // The node's own shutdown hook would close the node while the web server still completes its requests.
         builder.closeOnShutdown(false);
-        MapProperties.configure(builder, environment);
+        var policies = new MapPolicyProperties(environment);
+        policies.applyTo(builder);
+        mapPolicies = policies;
         customizers.forEach(customizer -> customizer.customize(builder));
         return builder;
     }
@@ -212,14 +216,19 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         ElastickvNode node = builder.start();
         preparer = () -> node.prepareToStop(Duration.ZERO);
         closer = node::close;
-        return node;
+        return started(node);
     }
 
     private synchronized ElastickvNode share(Elastickv builder) {
         SharedNode shared = SharedNode.acquire(properties.identity(), builder);
         preparer = shared::prepareToStop;
         closer = shared::release;
-        return shared.node();
+        return started(shared.node());
+    }
+
+    private ElastickvNode started(ElastickvNode node) {
+        Optional.ofNullable(mapPolicies).ifPresent(policies -> policies.started(node));
+        return node;
     }
 
     private synchronized Path createTemporaryDirectory() {
@@ -261,6 +270,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
 
     @Override
     public synchronized void destroy() {
+        Optional.ofNullable(mapPolicies).ifPresent(MapPolicyProperties::close);
         if (closer != null) {
             closer.run();
             closer = null;

@@ -36,6 +36,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 class CacheAutoConfigurationIT {
@@ -119,6 +120,42 @@ class CacheAutoConfigurationIT {
                                             .orElseThrow()
                                             .expiresAt())
                                     .isPresent());
+                });
+    }
+
+    @Test
+    void theSettingsOfACacheInUseApplyToNoOtherSpelling() {
+        var application = application().withPropertyValues("elastickv.cache.caches.top-ten.null-values=false");
+        application.run(context -> {
+            var manager = context.getBean(CacheManager.class);
+            manager.getCache("top-ten").get("key");
+            manager.getCache("top_ten").put("key", null);
+            manager.getCache("top-ten").put("key", "value");
+        });
+        application.run(context -> {
+            var manager = context.getBean(CacheManager.class);
+            manager.getCache("topTen").put("key", null);
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> manager.getCache("top-ten").put("key", null));
+        });
+    }
+
+    @Test
+    void aPropertyDefersThePutsOfOneCacheToTheCommit() {
+        application()
+                .withPropertyValues("elastickv.cache.caches.deferred.transaction-aware=true")
+                .run(context -> {
+                    var manager = context.getBean(CacheManager.class);
+                    TransactionSynchronizationManager.initSynchronization();
+                    TransactionSynchronizationManager.setActualTransactionActive(true);
+                    try {
+                        List.of("deferred", "direct")
+                                .forEach(name -> manager.getCache(name).put("key", "value"));
+                    } finally {
+                        TransactionSynchronizationManager.clear();
+                    }
+                    assertThat(manager.getCache("deferred").get("key")).isNull();
+                    assertThat(manager.getCache("direct").get("key")).isNotNull();
                 });
     }
 

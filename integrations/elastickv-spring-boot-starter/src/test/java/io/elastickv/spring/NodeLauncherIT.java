@@ -2,10 +2,14 @@ package io.elastickv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.MapPolicy;
 import io.elastickv.embedded.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,6 +47,53 @@ class NodeLauncherIT {
     private ApplicationContextRunner configured(String name) {
         return application.withPropertyValues(
                 "elastickv.name=" + name, "elastickv.port=0", "elastickv.data-directory=" + directory);
+    }
+
+    private static DistributedMap<String, String> map(ApplicationContext context, String name) {
+        return context.getBean(ElastickvNode.class)
+                .map(name, Codecs.utf8(), Codecs.utf8())
+                .withTimeout(Duration.ofSeconds(60));
+    }
+
+    private static boolean putExpires(ApplicationContext context, DistributedMap<String, String> map) {
+        map.put("k", "v");
+        return store(context)
+                .metadata(map.storeKey("k"))
+                .orElseThrow()
+                .expiresAt()
+                .isPresent();
+    }
+
+    @Test
+    void aMapLosesABorrowedPolicyWhenTheMapWithTheExactNameIsOpened() {
+        configured("a")
+                .withPropertyValues("elastickv.maps.api-keys.time-to-live=1h", "elastickv.await-cluster=60s")
+                .run(context -> {
+                    var similar = map(context, "api_keys");
+                    assertThat(putExpires(context, similar)).isTrue();
+
+                    assertThat(putExpires(context, map(context, "api-keys"))).isTrue();
+                    assertThat(putExpires(context, similar)).isFalse();
+                    assertThat(putExpires(context, map(context, "apiKeys"))).isFalse();
+                });
+    }
+
+    @Test
+    void aStoredMapKeepsItsPropertiesToItselfWithoutBeingOpened() {
+        MapPolicy hour = MapPolicy.none().withTimeToLive(Duration.ofHours(1));
+        configured("a").run(context -> {
+            map(context, "api-keys").put("k", "v");
+            map(context, "api_keys").setPolicy(hour);
+            map(context, "API-keys").setPolicy(hour.withMaxSize(5));
+        });
+        configured("a")
+                .withPropertyValues("elastickv.maps.api-keys.time-to-live=1h")
+                .run(context -> {
+                    var similar = map(context, "api_keys");
+                    await().atMost(Duration.ofSeconds(60)).until(() -> !putExpires(context, similar));
+                    assertThat(putExpires(context, map(context, "apiKeys"))).isFalse();
+                    assertThat(map(context, "API-keys").policy()).isEqualTo(hour.withMaxSize(5));
+                });
     }
 
     @Test
