@@ -1,6 +1,7 @@
 package io.elastickv.cli.internal;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.meeting.DatabaseFailure;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -131,7 +132,9 @@ final class PlaceOptions {
         } catch (SQLException e) {
             throw new IOException(
                     "the meeting place in the database cannot be read: "
-                            + CommandLines.firstLine(e).replace(location, "PLACE"),
+                            + DatabaseFailure.explain(e)
+                                    .replaceAll("\\s*\\R\\s*", " ")
+                                    .replace(location, "PLACE"),
                     e);
         }
     }

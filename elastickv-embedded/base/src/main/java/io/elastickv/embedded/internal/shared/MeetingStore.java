@@ -58,6 +58,14 @@ public interface MeetingStore {
         return () -> {};
     }
 
+    /**
+     * Returns the observed reason why calls currently hang or fail, and the remedy, without a final period. Anyone may
+     * see the text. This method does not block.
+     */
+    default Optional<String> trouble() {
+        return Optional.empty();
+    }
+
     /** Returns a description that anyone may see. */
     default String describe() {
         return toString();

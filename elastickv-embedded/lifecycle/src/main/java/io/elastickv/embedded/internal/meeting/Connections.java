@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.IdentityHashMap;
 import java.util.Objects;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,16 @@ final class Connections {
             }
         }
         shared.connection().close();
+    }
+
+    /** See {@link KeptConnection#whyStalled}. */
+    Optional<String> whyStalled(long nanos) {
+        return Optional.ofNullable(kept).flatMap(shared -> shared.whyStalled(nanos));
+    }
+
+    /** See {@link KeptConnection#inspect}. */
+    void inspect(Connection connection, SqlDialect dialect) {
+        Optional.ofNullable(kept).ifPresent(shared -> shared.inspect(connection, dialect));
     }
 
     <T, E extends Exception> T use(Use<T, E> use) throws SQLException, E {

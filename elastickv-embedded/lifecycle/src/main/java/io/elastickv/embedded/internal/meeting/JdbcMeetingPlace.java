@@ -81,6 +81,11 @@ public final class JdbcMeetingPlace implements MeetingStore {
         return statements.reserve();
     }
 
+    @Override
+    public Optional<String> trouble() {
+        return statements.trouble();
+    }
+
     /** Returns only a durable record, because nodes also act on decisions that they have merely read. */
     @Override
     public Optional<Entry> read(String name) throws IOException {

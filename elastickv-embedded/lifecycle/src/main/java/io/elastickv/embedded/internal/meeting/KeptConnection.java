@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CyclicBarrier;
@@ -73,6 +74,12 @@ final class KeptConnection {
 
     /** Whether the last probe has held a connection in vain, and may have delayed the application. */
     private volatile boolean probeTimedOut;
+
+    /** Why the latest attempt to borrow a connection has failed, or null if it succeeded or the reason is unknown. */
+    private volatile @Nullable DatabaseFailure refusal;
+
+    /** Whether the connections are known to bypass any pooler, or null before the first statement. */
+    private volatile @Nullable Boolean direct;
 
     private KeptConnection(DataSource dataSource, PoolGrowth growth) {
         this.dataSource = dataSource;
@@ -209,12 +216,15 @@ final class KeptConnection {
         try {
             connection = dataSource.getConnection();
             connection.getMetaData(); // A lazy proxy takes its connection from the pool only now.
+            refusal = null;
             if (probe != null) {
                 awaitOthers(probe);
             }
         } catch (Throwable e) { // The data source is application code.
             giveBack(connection);
-            if (borrowingFailed(e) && probe == null) {
+            boolean hasConnection = borrowingFailed(e);
+            refusal = DatabaseFailure.of(e).orElse(null);
+            if (hasConnection && probe == null) {
                 warnOfPool("continues with its present connection, because it cannot get another one", e);
             }
             return;
@@ -255,7 +265,7 @@ final class KeptConnection {
 
     private void warnOfPool(String problem, Throwable cause) {
         if (poolWarnings.tryAcquire(System.nanoTime())) {
-            LOG.warn("the meeting place {}: {}", problem, cause.toString());
+            LOG.warn("the meeting place {}: {}", problem, DatabaseFailure.explain(cause));
         }
     }
 
@@ -305,18 +315,57 @@ final class KeptConnection {
     }
 
     private void warnIfStalled() {
-        Turn oldest;
+        whyStalled(STALL_NANOS)
+                .filter(reason -> stallWarnings.tryAcquire(System.nanoTime()))
+                .ifPresent(reason -> LOG.warn(
+                        "a statement of the meeting place has been waiting for more than {} s. {}",
+                        TimeUnit.NANOSECONDS.toSeconds(STALL_NANOS),
+                        reason));
+    }
+
+    /** Explains what the oldest statement waits for, if that statement has waited for at least the given time. */
+    Optional<String> whyStalled(long nanos) {
+        boolean hasConnection;
         synchronized (this) {
-            oldest = turns.peek();
+            Turn oldest = turns.peek();
+            if (oldest == null || System.nanoTime() - oldest.beganNanos < nanos) {
+                return Optional.empty();
+            }
+            hasConnection = oldest.connection != null;
         }
-        long now = System.nanoTime();
-        if (oldest != null && now - oldest.beganNanos >= STALL_NANOS && stallWarnings.tryAcquire(now)) {
-            LOG.warn(
-                    "a statement of the meeting place has been waiting for {} s. If the database and its standby are"
-                            + " healthy, the application may hold all connections of its pool, or of a pooler such as"
-                            + " PgBouncer. In that case, set elastickv.meeting-place-url to a JDBC URL that bypasses"
-                            + " the pooler, or pass a separate DataSource to MeetingPlace.jdbc",
-                    TimeUnit.NANOSECONDS.toSeconds(now - oldest.beganNanos));
+        return Optional.of(hasConnection ? whyNoAnswer() : whyNoConnection());
+    }
+
+    private String whyNoAnswer() {
+        String reason = "The node has a connection, but the database does not answer. Check that the database and any"
+                + " synchronous standby are running and reachable, and look for locks on the meeting place's tables";
+        return Boolean.TRUE.equals(direct)
+                ? reason
+                : reason + ". If the database is healthy, a pooler such as PgBouncer may have no free server"
+                        + " connection. " + DatabaseFailure.BYPASS_POOLER;
+    }
+
+    private String whyNoConnection() {
+        Optional<Boolean> exhausted = growth.isExhausted();
+        if (exhausted.orElse(false)) {
+            return "All connections of the pool are in use. " + DatabaseFailure.ENLARGE_POOL;
+        }
+        DatabaseFailure known = refusal;
+        if (known != null) {
+            return known.advice();
+        }
+        return exhausted.isPresent()
+                ? "The pool has room for a connection, but cannot open one. Check that the database is running and"
+                        + " reachable, and accepts the login"
+                : "The data source returns no connection. Check that the database is running and reachable. If so,"
+                        + " the application may hold the database connections that the node needs. "
+                        + DatabaseFailure.ENLARGE_POOL;
+    }
+
+    /** Learns once whether a pooler can be the reason for a stall. */
+    void inspect(Connection connection, SqlDialect dialect) {
+        if (direct == null) {
+            direct = Poolers.isDirect(connection, dialect);
         }
     }
 

@@ -4,6 +4,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,9 @@ final class PoolGrowth {
     private final DataSource dataSource;
     private volatile boolean mayBeHikari = true;
 
+    /** Remembered because unwrapping runs application code, which may block. */
+    private volatile @Nullable HikariLimits limits;
+
     PoolGrowth(DataSource dataSource) {
         this.dataSource = dataSource;
     }
@@ -32,13 +36,28 @@ final class PoolGrowth {
     Slot addIfExhaustedOrBelow(int size) {
         try {
             if (mayBeHikari && dataSource.isWrapperFor(HikariDataSource.class)) {
-                return Hikari.add(dataSource.unwrap(HikariDataSource.class), size);
+                HikariDataSource pool = dataSource.unwrap(HikariDataSource.class);
+                limits = new HikariLimits(pool);
+                return Hikari.add(pool, size);
             }
         } catch (SQLException | RuntimeException | LinkageError expected) {
             // HikariCP is optional, and a data source need not support unwrapping.
         }
         mayBeHikari = false;
         return null;
+    }
+
+    /** Returns whether all connections of the pool are in use, or an empty optional if the pool does not tell. */
+    Optional<Boolean> isExhausted() {
+        HikariLimits known = limits;
+        return known == null ? Optional.empty() : known.isExhausted();
+    }
+
+    private record HikariLimits(HikariDataSource pool) {
+        Optional<Boolean> isExhausted() {
+            return Optional.ofNullable(pool.getHikariPoolMXBean())
+                    .map(running -> running.getActiveConnections() >= pool.getMaximumPoolSize());
+        }
     }
 
     /** The methods lock the class, because several meeting places may share a pool. */

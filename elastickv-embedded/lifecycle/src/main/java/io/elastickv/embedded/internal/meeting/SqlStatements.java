@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,17 @@ final class SqlStatements {
 
     private static final int CONFLICT_ATTEMPTS = 10;
     private static final long STREAK_NANOS = 1_000_000;
+
+    /** A statement that takes longer than this time counts as {@link #trouble}. */
+    private static final long STALL_NANOS = 500_000_000L;
+
+    /** The time for which a failure counts as {@link #trouble}, which is longer than the pause between two polls. */
+    private static final long FAILURE_NANOS = 5_000_000_000L;
+
+    private static final Set<DatabaseFailure> LACK_OF_RIGHTS =
+            Set.of(DatabaseFailure.DENIED, DatabaseFailure.LOGIN, DatabaseFailure.NO_TABLES);
+
+    private record Failure(DatabaseFailure kind, long nanos) {}
 
     /** Executes a statement whose parameters are set, and returns its result. */
     interface Execution<T> {
@@ -53,6 +65,8 @@ final class SqlStatements {
 
     /** When the last {@link #update} succeeded. */
     private volatile long updatedNanos = System.nanoTime() - STREAK_NANOS;
+
+    private volatile @Nullable Failure lastFailure;
 
     SqlStatements(DataSource dataSource) {
         this.connections = new Connections(dataSource);
@@ -136,8 +150,27 @@ final class SqlStatements {
         try {
             return connections.use(connection -> runOn(connection, sql, parameters, execution, needsKey));
         } catch (SQLException | RuntimeException e) {
-            throw new IOException("The database of the meeting place cannot be used: " + e.getMessage(), e);
+            remember(e);
+            throw new IOException("The database of the meeting place cannot be used: " + DatabaseFailure.explain(e), e);
+        } catch (IOException e) {
+            remember(e);
+            throw e;
         }
+    }
+
+    private void remember(Exception e) {
+        lastFailure = DatabaseFailure.of(e)
+                .map(kind -> new Failure(kind, System.nanoTime()))
+                .orElse(null);
+    }
+
+    /** See {@link JdbcMeetingPlace#trouble}. A success does not clear a failure, because reads may still work. */
+    Optional<String> trouble() {
+        return connections
+                .whyStalled(STALL_NANOS)
+                .or(() -> Optional.ofNullable(lastFailure)
+                        .filter(failure -> System.nanoTime() - failure.nanos() < FAILURE_NANOS)
+                        .map(failure -> failure.kind().advice()));
     }
 
     private <T> T runOn(
@@ -150,6 +183,7 @@ final class SqlStatements {
         try (Reset timeout = limitNetworkWait(connection);
                 Reset autoCommit = enableAutoCommit(connection)) {
             SqlDialect dialect = SqlDialect.of(connection);
+            connections.inspect(connection, dialect);
             String sql = text.apply(dialect);
             try (Reset isolation = dialect.allowsDirtyReads(sql) ? preventDirtyReads(connection) : () -> {}) {
                 if (needsKey && dialect == SqlDialect.H2) {
@@ -212,6 +246,12 @@ final class SqlStatements {
             }
             if (creationFailure != null) {
                 e.addSuppressed(creationFailure);
+                // No privilege helps if the database is read-only, for example.
+                if (DatabaseFailure.of(creationFailure)
+                        .filter(kind -> !LACK_OF_RIGHTS.contains(kind))
+                        .isPresent()) {
+                    throw creationFailure;
+                }
             }
             throw new IOException(
                     "The meeting place needs " + privilegeFor(sql) + ", but the privilege or the table is missing ("

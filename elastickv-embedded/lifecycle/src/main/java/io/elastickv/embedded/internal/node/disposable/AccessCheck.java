@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Tries each operation on streams once, so that a missing permission shows at the start instead of at the first
@@ -22,6 +23,9 @@ final class AccessCheck {
 
     /** After this time, the stream of another check is taken for the leftover of a killed node. */
     private static final long LEFTOVER_MILLIS = 30_000;
+
+    /** Matches {@code AccessDeniedException}, and the words with which file systems and servers deny access. */
+    private static final Pattern DENIAL = Pattern.compile("(?i)denied|forbidden|not permitted");
 
     private interface Step {
         /** Returns whether the result is correct. */
@@ -79,22 +83,22 @@ final class AccessCheck {
                 return true;
             }
         } catch (IOException | RuntimeException | Error e) { // The meeting place may be application code.
-            reason = e.toString();
+            reason = explain(place, e);
         }
         warn.accept(
                 "cannot " + verb + " streams in its meeting place, so saving, cleaning up or restoring the data will"
-                        + " fail. " + advice(place) + ". Cause: " + reason);
+                        + " fail. Cause: " + reason);
         return false;
     }
 
-    /** Says what to grant. The errors of S3 name its permissions themselves. */
-    static String advice(MeetingStore place) {
-        String needed = "the permissions to read, write, list and delete";
-        if (place instanceof JdbcMeetingPlace) {
-            needed = "SELECT, INSERT, UPDATE and DELETE on elastickv_records and elastickv_streams";
-        } else if (place instanceof DirectoryMeetingPlace) {
-            needed += " all files in the " + place;
+    /** Describes a failure, and says what to grant if access was denied. A database's errors have their own advice. */
+    static String explain(MeetingStore place, Throwable failure) {
+        String text = failure.toString();
+        if (place instanceof JdbcMeetingPlace
+                || !DENIAL.matcher(text + failure.getCause()).find()) {
+            return text;
         }
-        return "If access is denied, grant " + needed;
+        return text + ". Access is denied, so grant the permissions to read, write, list and delete"
+                + (place instanceof DirectoryMeetingPlace ? " all files in the " + place : "");
     }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.util.Set;
 
 /**
@@ -11,8 +12,10 @@ import java.util.Set;
 final class CallerShedding {
 
     private static final String REASON =
-            "the shard cannot continue until the meeting place answers. The call fails early,"
-                    + " because waiting callers may hold the database connections that the node needs";
+            "the shard cannot continue until the meeting place answers, so the call fails early. ";
+
+    /** From this slowdown on, the node itself is the likely reason for a late answer. */
+    private static final double STARVED_FACTOR = 2;
 
     /** A decision takes several calls, which must not each wait for the callers to give way. */
     private static final long AFTER_STALL_NANOS = 3_000_000_000L;
@@ -23,6 +26,7 @@ final class CallerShedding {
     private final RecordPoller poller;
     private long untilNanos;
     private boolean active;
+    private String cause = "";
 
     CallerShedding(NodeAccess node, RecordStore records, RecordPoller poller) {
         this.environment = node.context().config().environment();
@@ -37,14 +41,25 @@ final class CallerShedding {
         long now = environment.nanoTime();
         if (records.isStalled()) {
             untilNanos = now + AFTER_STALL_NANOS;
+            cause = whyStalled(
+                    records.place(), node.context().threads().slowdown().factor());
         }
         boolean starved = now - untilNanos < 0;
         Set<Integer> missing = starved ? node.watch().missing().keySet() : Set.of();
         boolean fenced = starved && poller.isFenced() && poller.startup().isOver();
         boolean sheds = fenced || !missing.isEmpty();
         if (sheds || active) {
-            node.context().router().shedCallers(shard -> fenced || missing.contains(shard), REASON);
+            node.context().router().shedCallers(shard -> fenced || missing.contains(shard), REASON + cause);
         }
         active = sheds;
+    }
+
+    static String whyStalled(MeetingStore place, double slowdown) {
+        if (slowdown >= STARVED_FACTOR) {
+            return "This node is short of processor time. Check its processor limit and its garbage collection";
+        }
+        return place.trouble()
+                .orElseGet(() -> "A request to the " + place.describe() + " has taken more than a second. Check its"
+                        + " latency, and this node's processor limit");
     }
 }

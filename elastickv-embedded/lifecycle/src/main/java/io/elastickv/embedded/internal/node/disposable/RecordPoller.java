@@ -227,10 +227,9 @@ final class RecordPoller {
         } catch (IOException e) {
             if (!driver.ask(LifecycleCore::hasEnded) && warnings.tryAcquire(context.nanos())) {
                 LOG.warn(
-                        "node {} cannot use its meeting place, and keeps trying: {}. {}",
+                        "node {} cannot use its meeting place, and keeps trying: {}",
                         context.name(),
-                        e.toString(),
-                        AccessCheck.advice(records.place()));
+                        AccessCheck.explain(records.place(), e));
             }
         } catch (RuntimeException | Error e) {
             if (!driver.ask(LifecycleCore::hasEnded) && !node.hasEnded() && warnings.tryAcquire(context.nanos())) {

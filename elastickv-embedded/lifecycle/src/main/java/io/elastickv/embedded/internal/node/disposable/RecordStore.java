@@ -139,6 +139,10 @@ final class RecordStore {
         return record;
     }
 
+    private String trouble() {
+        return place.trouble().map(reason -> ". " + reason).orElse("");
+    }
+
     <T> T call(Callable<T> call) throws IOException {
         return call(call, CALL_NANOS);
     }
@@ -146,7 +150,7 @@ final class RecordStore {
     /** Runs a call to the meeting place on another thread, and waits for a limited time. */
     <T> T call(Callable<T> call, long timeoutNanos) throws IOException {
         if (!calls.tryAcquire()) {
-            throw new IOException(MAX_CALLS + " earlier calls have not returned");
+            throw new IOException(MAX_CALLS + " earlier calls have not returned" + trouble());
         }
         CompletableFuture<T> result = new CompletableFuture<>();
         boolean started = false;
@@ -170,7 +174,7 @@ final class RecordStore {
         } catch (RejectedExecutionException e) {
             throw new IOException("the node is closed", e);
         } catch (TimeoutException e) {
-            throw new IOException("there was no answer within " + timeoutNanos / 1_000_000_000L + " s", e);
+            throw new IOException("there was no answer within " + timeoutNanos / 1_000_000_000L + " s" + trouble(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the thread was interrupted");

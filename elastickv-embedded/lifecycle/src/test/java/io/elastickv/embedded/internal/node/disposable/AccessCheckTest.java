@@ -6,9 +6,11 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,5 +41,16 @@ class AccessCheckTest {
                 .hasSize(reports)
                 .allSatisfy(warning -> assertThat(warning).contains("cannot " + verb, "grant", "forbidden"));
         assertThat(place.streams()).hasSize(leftovers);
+    }
+
+    @Test
+    void onlyADenialGetsAdviceOnPermissions(@TempDir Path root) {
+        MeetingStore place = new DirectoryMeetingPlace(root);
+
+        assertThat(AccessCheck.explain(place, new AccessDeniedException("records")))
+                .contains("grant", root.toString());
+        assertThat(AccessCheck.explain(place, new IOException("No space left on device")))
+                .contains("No space")
+                .doesNotContain("grant");
     }
 }
