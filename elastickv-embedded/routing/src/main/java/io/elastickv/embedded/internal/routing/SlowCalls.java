@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -35,6 +36,13 @@ public final class SlowCalls {
     private static final long PROBE_WINDOW_NANOS = 250_000_000L;
     private static final int PROBES_PER_WINDOW = 16;
 
+    /** The time after which a node's start no longer explains a slow call. */
+    private static final long MAX_START_NANOS = 30_000_000_000L;
+
+    /** The waits that are part of every start: the first elections, the first upload and the loading of classes. */
+    private static final Set<WaitCause> NORMAL_AT_START =
+            Set.of(WaitCause.LEADER, WaitCause.MEETING_PLACE, WaitCause.REPLICAS, WaitCause.OTHER);
+
     private record Line(long loggedNanos, long callNanos) {}
 
     /** The periods in which any shard was delayed as a whole. */
@@ -45,6 +53,11 @@ public final class SlowCalls {
     private final LongSupplier clock;
     private final BooleanSupplier leadersAnswerProbes;
     private final Map<WaitCause, Line> lastLines = new EnumMap<>(WaitCause.class);
+    private final long createdNanos;
+
+    /** When the first write ended while every shard had a leader, or null if that has not happened yet. */
+    private volatile @Nullable Long startedNanos;
+
     private long probeWindow;
     private int probes;
 
@@ -56,6 +69,7 @@ public final class SlowCalls {
         this.self = self;
         this.routes = routes;
         this.clock = clock;
+        this.createdNanos = clock.getAsLong();
         this.leadersAnswerProbes = leadersAnswerProbes;
     }
 
@@ -101,8 +115,7 @@ public final class SlowCalls {
             }
             try {
                 ShardClient client = client();
-                WaitCause cause =
-                        (client == null ? history : client.probe().history).mainCause(startNanos, nowNanos, ownCause);
+                WaitCause cause = cause(ownCause);
                 if (wait != null) {
                     wait.add(cause, nanos);
                 }
@@ -110,6 +123,13 @@ public final class SlowCalls {
             } catch (OutOfMemoryError e) {
                 // The call must still be completed.
             }
+        }
+
+        /** Returns what has delayed the call's whole shard so far, or else {@code ownCause}. */
+        public WaitCause cause(WaitCause ownCause) {
+            ShardClient client = client();
+            return (client == null ? history : client.probe().history)
+                    .mainCause(startNanos, clock.getAsLong(), ownCause);
         }
 
         /** Returns a future that completes like {@code result}, after the call has been reported. */
@@ -123,8 +143,31 @@ public final class SlowCalls {
         }
     }
 
+    /** Records that a write to the given group has ended, which may end the node's start. */
+    void writeEnded(int group) {
+        RouteTable table = startedNanos == null ? routes.get() : null;
+        if (table != null
+                && table.ofShard(group) != null
+                && (table.shards().stream().allMatch(route -> route.leader() != null) || isLongAfterCreation())) {
+            startedNanos = clock.getAsLong();
+        }
+    }
+
+    private boolean isLongAfterCreation() {
+        return clock.getAsLong() - createdNanos >= MAX_START_NANOS;
+    }
+
+    private boolean isPartOfStart(WaitCause cause, long nanos) {
+        Long started = startedNanos;
+        return NORMAL_AT_START.contains(cause)
+                && !isLongAfterCreation()
+                && (started == null || clock.getAsLong() - started < nanos);
+    }
+
     void log(String kind, @Nullable ShardRoute route, WaitCause cause, long nanos) {
-        if ((cause != WaitCause.OTHER || nanos >= UNEXPLAINED_NANOS) && takeLine(cause, nanos)) {
+        if ((cause != WaitCause.OTHER || nanos >= UNEXPLAINED_NANOS)
+                && !isPartOfStart(cause, nanos)
+                && takeLine(cause, nanos)) {
             String where = route == null
                     ? ""
                     : " on " + GroupName.of(route.id()) + " (led by "

@@ -176,5 +176,12 @@ final class WaitProbe {
                 // The operation must still be completed.
             }
         }
+        if (operation instanceof ShardOperation.Write) {
+            try {
+                calls.writeEnded(client.route().id());
+            } catch (OutOfMemoryError e) {
+                // The next write repeats the check.
+            }
+        }
     }
 }

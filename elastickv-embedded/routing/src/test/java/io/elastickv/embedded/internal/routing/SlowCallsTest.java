@@ -42,6 +42,24 @@ class SlowCallsTest {
     }
 
     @Test
+    void aWaitForTheFirstLeaderIsLoggedOnlyIfTheStartTakesLong() {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.elastickv.slow");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.setLevel(Level.INFO);
+        logger.addAppender(log);
+        try {
+            call(WaitCause.LEADER, 700);
+            call(WaitCause.MEETING_PLACE, 300);
+            call(WaitCause.LEADER, 40_000);
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(null);
+        }
+        assertThat(log.list).singleElement().asString().contains("took 40000 ms");
+    }
+
+    @Test
     void probesAreLimitedPerSecond() {
         assertThat(LongStream.range(0, 1_000)
                         .filter(millis -> calls.takeProbe(millis * MILLI))
