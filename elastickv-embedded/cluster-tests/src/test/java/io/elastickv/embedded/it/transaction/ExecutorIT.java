@@ -60,6 +60,30 @@ final class ExecutorIT extends ServicesFixture {
         }
     }
 
+    @Test
+    void aTransactionThatTimesOutSaysWhatItWasWaitingFor() {
+        Bytes key = b("timeout-cause");
+        KeyValueStore hasty = node.store().withTimeout(Duration.ofSeconds(1));
+        CountDownLatch proceed = occupy(node.store(), key);
+        try {
+            assertThatThrownBy(() -> hasty.async()
+                            .transact(List.of(key), transaction -> true)
+                            .join())
+                    .hasMessageContaining("the transaction timed out")
+                    .hasMessageContaining("calls on the same keys")
+                    .hasMessageNotContaining("function");
+            assertThatThrownBy(() -> hasty.async()
+                            .transact(List.of(b("timeout-own-code")), transaction -> {
+                                block(proceed);
+                                return true;
+                            })
+                            .join())
+                    .hasMessageContaining("its own code was running");
+        } finally {
+            proceed.countDown();
+        }
+    }
+
     /** Starts a call that occupies the key. All later calls on the key wait until the test opens the returned latch. */
     private CountDownLatch occupy(KeyValueStore store, Bytes key) {
         CountDownLatch started = new CountDownLatch(1);

@@ -431,7 +431,7 @@ public final class Store {
         if (timeoutNanos == 0) {
             return CompletableFuture.failedFuture(new UnavailableException(
                     "the operation timed out before its next step could start. The timeout includes the"
-                            + " time spent in your function or transaction body; use withTimeout to allow more time"));
+                            + " time spent in your own code; use withTimeout to allow more time"));
         }
         CompletableFuture<T> future = new CompletableFuture<>();
         CallWait wait = CallWait.current();

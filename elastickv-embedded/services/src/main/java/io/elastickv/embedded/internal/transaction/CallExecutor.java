@@ -190,11 +190,7 @@ public final class CallExecutor {
     private Runnable expireAtDeadline(QueuedCall<?> call) {
         return store.after(
                 call.deadlineNanos - store.nanoTime(),
-                () -> call.expire(
-                        store.hasEnded()
-                                ? "the node is closed"
-                                : "the call timed out because the shard did not answer or a function"
-                                        + " on the same key is slow"));
+                () -> call.expire(store.hasEnded() ? "the node is closed" : call.whyTimedOut()));
     }
 
     private static OverloadedException tooManyCalls() {
@@ -355,7 +351,7 @@ public final class CallExecutor {
                     "the operation timed out before it could start; use withTimeout to allow more time");
         }
         String reason = conflicts == 0
-                ? "the function did not run in time because other functions were queued for the same key"
+                ? "the " + call.noun() + " did not run in time because other calls were queued for the same keys"
                 : "the operation conflicted with concurrent writes to its keys in all " + conflicts + " attempts";
         return new OverloadedException(reason + "; retry later", Duration.ofMillis(50));
     }

@@ -83,6 +83,7 @@ final class QueuedCall<T extends @Nullable Object> {
 
     private final Function<DraftTransaction, T> body;
     private volatile @Nullable Run<T> lastRun;
+    private volatile boolean running;
     private final SlowCalls.Measurement measurement;
 
     /** Whether the call was queued behind other calls for its keys, or had a conflict. */
@@ -160,6 +161,7 @@ final class QueuedCall<T extends @Nullable Object> {
         DraftTransaction transaction =
                 new DraftTransaction(attempt, new CallSize(keysOfCaller, internal), deadlineNanos, hasLearnedKeys());
         CompletableFuture<T> outcome = new CompletableFuture<>();
+        running = true;
         try {
             T result = body.apply(transaction);
             transaction.maps.beforeCommit(attempt);
@@ -168,6 +170,7 @@ final class QueuedCall<T extends @Nullable Object> {
             transaction.discardWrites();
             outcome.completeExceptionally(thrown);
         }
+        running = false;
         transaction.end();
         lastRun = new Run<>(transaction, outcome);
     }
@@ -235,6 +238,32 @@ final class QueuedCall<T extends @Nullable Object> {
      */
     synchronized void commitRefused() {
         committing &= answer.isDone();
+    }
+
+    /** Returns what the application has called, for messages. */
+    String noun() {
+        return kind == Kind.SHARED_AT_LEADER ? "function" : "transaction";
+    }
+
+    /** Describes what the call is waiting for at its deadline. */
+    String whyTimedOut() {
+        String start = "the " + noun() + " timed out while ";
+        WaitCause cause = measurement.cause(WaitCause.OTHER);
+        if (cause != WaitCause.OTHER) {
+            return start + "it " + cause.explanation();
+        } else if (running) {
+            return start + "its own code was running. Shorten that code, or use withTimeout to allow more time";
+        } else if (isCommitting()) {
+            return start + "it waited for its commit. Check the load and the health of the cluster";
+        } else if (batch == null) {
+            return start + "it waited for earlier calls on the same keys. Check how long those calls take";
+        }
+        return start + "it waited for its shard, a thread or other calls on the same keys. Check the load, and how"
+                + " long those calls take";
+    }
+
+    private synchronized boolean isCommitting() {
+        return committing;
     }
 
     /** Fails the call, with an exception that says whether the call may have taken effect. */
