@@ -107,10 +107,12 @@ final class ClientConsole {
         boolean reading = true;
         while (reading) {
             try {
+                session.output().atLine(lines.number() + 1);
                 String line = lines.next();
                 reading = line != null && run(line);
             } catch (IllegalArgumentException e) {
-                refuse("line " + lines.number() + ": " + CommandLines.firstLine(e));
+                session.output().startCommand(false);
+                lastCode = session.output().unreadableLine(CommandLines.firstLine(e));
             }
         }
     }

@@ -14,6 +14,7 @@ public final class Output {
     private final PrintStream err;
     private boolean jsonByDefault;
     private boolean json;
+    private int inputLine;
 
     public Output(PrintStream out, PrintStream err) {
         this.out = out;
@@ -28,6 +29,11 @@ public final class Output {
     /** Makes the format of the current command the default for all later commands. */
     public void keepFormat() {
         jsonByDefault = json;
+    }
+
+    /** Makes errors name the given line of a batch of commands. The first line is 1, and 0 means no batch. */
+    void atLine(int number) {
+        inputLine = number;
     }
 
     public boolean isJson() {
@@ -84,15 +90,27 @@ public final class Output {
     /** Reports that the command has failed, and returns {@code code}. */
     public int error(int code, String message) {
         String label = ExitCode.label(code);
-        return error(code, message, List.of(label + ": " + message));
+        String where = inputLine == 0 ? "" : "line " + inputLine + ": ";
+        return print(code, message, List.of(label + ": " + where + message));
     }
 
     /** Reports like {@link #error(int, String)}, but prints the given lines if the output is text. */
     public int error(int code, String message, List<String> lines) {
+        String where = inputLine == 0 ? "" : " (line " + inputLine + ")";
+        return print(code, message, lines.stream().map(line -> line + where).toList());
+    }
+
+    /** Reports a line of a batch that cannot be read or split into words. The JSON message also names the line. */
+    int unreadableLine(String reason) {
+        String message = "line " + inputLine + ": " + reason;
+        return print(ExitCode.USAGE, message, List.of(ExitCode.label(ExitCode.USAGE) + ": " + message));
+    }
+
+    private int print(int code, String message, List<String> lines) {
         if (json) {
-            json(Json.of(
-                    "error",
-                    Json.of("exitCode", code).and("kind", ExitCode.label(code)).and("message", message)));
+            Json error =
+                    Json.of("exitCode", code).and("kind", ExitCode.label(code)).and("message", message);
+            json(Json.of("error", inputLine == 0 ? error : error.and("line", inputLine)));
         } else {
             lines.forEach(this::notice);
         }

@@ -99,6 +99,21 @@ class ExactInputIT {
     }
 
     @Test
+    void everyErrorInABatchNamesItsLine() {
+        byte[] batch = "# comment\n\nget absent\nunknown\nput key value --ttl 0s\n".getBytes(UTF_8);
+
+        run(ExitCode.USAGE, batch);
+        assertThat(err.toString(UTF_8).lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).isEqualTo("not found (line 3)"),
+                        line -> assertThat(line).startsWith("invalid: line 4: "),
+                        line -> assertThat(line).startsWith("invalid: line 5: "));
+
+        run(ExitCode.USAGE, batch, "--json");
+        assertThat(out.toString(UTF_8)).contains("\"the key does not exist\",\"line\":3}", "\"line\":4", "\"line\":5");
+    }
+
+    @Test
     void inputThatCannotBeStoredExactlyIsRefused() {
         run(ExitCode.USAGE, new byte[0], "put", "refused", "Gr\ufffd\ufffde");
         run(ExitCode.USAGE, new byte[0], "put", "refused", "-hello");
