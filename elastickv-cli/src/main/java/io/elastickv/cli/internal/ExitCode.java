@@ -11,6 +11,8 @@ public final class ExitCode {
 
     /** A verification has found damage. */
     public static final int DAMAGED = 1;
+    /** {@code status --check} has found that the cluster is not healthy. */
+    public static final int UNHEALTHY = 1;
     /** The command line or the request is invalid. */
     public static final int USAGE = 2;
     /** The operation was not applied. */

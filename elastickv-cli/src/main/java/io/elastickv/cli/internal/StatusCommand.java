@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,9 @@ import picocli.CommandLine.Option;
                 + "a node's load as a multiple of the mean load of all nodes.")
 final class StatusCommand extends Subcommand {
 
+    private static final int SETTLE_ATTEMPTS = 10;
+    private static final long SETTLE_PAUSE_MILLIS = 100;
+
     @Option(
             names = "--replicas",
             description = "Also prints, for each replica, the last log index that matches the leader's log and the "
@@ -45,12 +50,22 @@ final class StatusCommand extends Subcommand {
                     + "Default: ${DEFAULT-VALUE}")
     private int operations = 10;
 
+    @Option(
+            names = "--check",
+            description = "Exits with 1 unless the cluster is healthy, and with 3 if the cluster cannot be reached.")
+    private boolean check;
+
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         ClusterView cluster = session().cluster();
         ClusterLoads loads = loads(cluster);
         List<OperationInfo> shown = shown(cluster.operations(), operations);
-        ClusterStatus known = cluster.status();
+        ClusterStatus known = check ? settledStatus(cluster) : cluster.status();
+        int code = !check || known.health() == ClusterStatus.Health.HEALTHY ? ExitCode.OK : ExitCode.UNHEALTHY;
+        Set<String> members = known.nodes().stream()
+                .filter(ClusterStatus.Node::member)
+                .map(ClusterStatus.Node::name)
+                .collect(Collectors.toSet());
         List<String> hotSpots = loads == null ? List.of() : hotSpots(cluster);
         Output output = output();
         if (output.isJson()) {
@@ -78,7 +93,7 @@ final class StatusCommand extends Subcommand {
                                 .toList());
             }
             output.json(status);
-            return ExitCode.OK;
+            return code;
         }
         output.text("cluster " + cluster.clusterId() + ", replication factor " + cluster.replicationFactor()
                 + ", automation " + Figures.word(cluster.automation()));
@@ -88,6 +103,7 @@ final class StatusCommand extends Subcommand {
         output.text("", nodes(cluster, loads), "", shards(cluster, loads));
         output.text("");
         known.machines().entrySet().stream()
+                .filter(machine -> members.contains(machine.getKey()))
                 .sorted(Map.Entry.comparingByKey())
                 .collect(Collectors.groupingBy(
                         Map.Entry::getValue,
@@ -105,7 +121,17 @@ final class StatusCommand extends Subcommand {
         if (!shown.isEmpty()) {
             output.text("", Figures.operations(shown, Instant.now()));
         }
-        return ExitCode.OK;
+        return code;
+    }
+
+    /** Looks again at an unhealthy cluster, because a tool that has just joined may not reach every member yet. */
+    private static ClusterStatus settledStatus(ClusterView cluster) throws InterruptedException {
+        ClusterStatus status = cluster.status();
+        for (int i = 0; i < SETTLE_ATTEMPTS && status.health() != ClusterStatus.Health.HEALTHY; i++) {
+            TimeUnit.MILLISECONDS.sleep(SETTLE_PAUSE_MILLIS);
+            status = cluster.status();
+        }
+        return status;
     }
 
     private static String verdict(Optional<String> risk) {

@@ -45,6 +45,10 @@ public final class ToolSession implements AutoCloseable {
     private final Output output;
     private @Nullable ElastickvNode node;
     private @Nullable MemberStack stack;
+    private @Nullable Settings joinedWith;
+
+    /** Whether the seeds are from the meeting place. */
+    private boolean foundSeeds;
 
     /**
      * Creates a session. {@code settings} is called only when the settings are needed, which is after the command line
@@ -119,7 +123,11 @@ public final class ToolSession implements AutoCloseable {
     public ElastickvNode node() {
         ElastickvNode joined = node;
         if (joined == null) {
-            joined = join(beforeJoining.apply(settings.get()));
+            Settings given = settings.get();
+            Settings chosen = beforeJoining.apply(given);
+            foundSeeds = !chosen.seeds().equals(given.seeds());
+            joinedWith = chosen;
+            joined = join(chosen);
             node = joined;
         }
         return joined;
@@ -168,8 +176,9 @@ public final class ToolSession implements AutoCloseable {
     /** Adds the options that the user should check to a message, if the tool has never reached the cluster. */
     public String withAdvice(String message) {
         ElastickvNode joined = node;
-        return joined != null && joined.cluster().shards().isEmpty()
-                ? message + ". " + settings.get().engine().advice()
+        Settings used = joinedWith;
+        return joined != null && used != null && joined.cluster().shards().isEmpty()
+                ? ConnectionAdvice.addTo(message, used, foundSeeds)
                 : message;
     }
 

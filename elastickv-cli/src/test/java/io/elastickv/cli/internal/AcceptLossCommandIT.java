@@ -29,6 +29,10 @@ class AcceptLossCommandIT {
     private Path directory;
 
     private int acceptLoss(ElastickvNode seed) {
+        return run(seed, "accept-loss");
+    }
+
+    private int run(ElastickvNode seed, String... command) {
         PrintStream out = new PrintStream(said, true, UTF_8);
         ToolSession.Settings settings = new ToolSession.Settings(
                 List.of(seed.cluster().localAddress()),
@@ -37,7 +41,7 @@ class AcceptLossCommandIT {
                 new SecurityOptions(),
                 EngineOptions.Choice.of(Engine.BUILT_IN));
         try (ToolSession session = new ToolSession(() -> settings, out, out)) {
-            return ClientCommands.commandLine(new Client(), session).execute("accept-loss");
+            return ClientCommands.commandLine(new Client(), session).execute(command);
         }
     }
 
@@ -67,6 +71,11 @@ class AcceptLossCommandIT {
                             .get(0)
                             .description())
                     .contains("elastickv accept-loss --seeds " + next.cluster().localAddress());
+
+            assertThat(run(next, "status")).isEqualTo(ExitCode.NOT_APPLIED);
+            assertThat(said.toString(UTF_8)).contains("elastickv accept-loss").doesNotContain("--engine");
+            assertThat(next.cluster().status().problems()).anyMatch(problem -> problem.contains("accept-loss"));
+            said.reset();
 
             assertThat(acceptLoss(next)).as(said::toString).isEqualTo(ExitCode.OK);
 

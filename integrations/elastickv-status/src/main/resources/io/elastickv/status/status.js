@@ -60,7 +60,8 @@ function showHealth(text, color) {
 }
 
 function showSummary({ nodes, shards, error, health = 'UNAVAILABLE', problems = [error] }, loads) {
-  const down = nodes.filter(node => node.state !== 'UP');
+  const members = nodes.filter(node => node.member);
+  const up = members.filter(node => node.state === 'UP');
   const stopped = shards.filter(shard => shard.state !== 'SERVING');
   showNotice('problems', problems.join('\n'));
   showHealth(words(health), { HEALTHY: 'good', DEGRADED: 'warn' }[health] ?? 'bad');
@@ -72,7 +73,7 @@ function showSummary({ nodes, shards, error, health = 'UNAVAILABLE', problems = 
   const latency = (label, median, tail) => median === undefined || tail === undefined ? tile(label)
     : element('div', 'tile', label, element('b', '', duration(median)), `p99: ${duration(tail)}`);
   byId('tiles').replaceChildren(
-    tile('Nodes up', `${nodes.length - down.length} of ${nodes.length}`),
+    tile('Nodes up', `${up.length} of ${members.length}`),
     tile('Shards serving', `${shards.length - stopped.length} of ${shards.length}`),
     tile('Ops/s (last 3 s)', current && count(sum(current.map(rate)))),
     tile('Hottest shard', hottest && `${hottest.id} (${Math.round(100 * rate(hottest) / sum(current.map(rate)))} %)`),

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,12 +18,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The problems that a node sees at one moment, from which every display of its health follows (ADR 0103). */
 final class HealthReport {
 
     private static final int MAX_LISTED = 8;
+    private static final String NEXT_STEP = "Next step: ";
 
     private final ServiceContext context;
     private final List<NodeInfo> nodes;
@@ -64,34 +67,82 @@ final class HealthReport {
         return shards;
     }
 
-    /** See {@link io.elastickv.api.ClusterStatus#problems}. */
+    /** See {@link io.elastickv.api.ClusterStatus#problems}. The findings come first, and the next steps follow. */
     List<String> problems() {
         String self = context.config().name();
         List<String> problems = new ArrayList<>();
-        diskProblem().ifPresent(problems::add);
+        Set<String> steps = new LinkedHashSet<>();
+        Optional<String> loss = health.loss().or(() -> announced(ShardHealth.LOSS));
+        diskProblem().ifPresent(problem -> {
+            problems.add(problem);
+            steps.add("Repair the disk of " + self + ", or stop that node.");
+        });
         namesOf(node -> !node.name().equals(self) && node.attributes().containsKey(ShardHealth.STUCK_DISK))
-                .ifPresent(names -> problems.add("Nodes whose disk completes no writes: " + names + "."));
+                .ifPresent(names -> {
+                    problems.add("Nodes whose disk completes no writes: " + names + ".");
+                    steps.add("Repair the disk of " + names + ", or stop the node with that disk.");
+                });
         if (shards.isEmpty()) {
             problems.add("The cluster has not formed yet, or this node has not reached it.");
         }
         outages.forEach((outage, ids) ->
                 problems.add("Shards that are not serving: " + listed(ids) + ". " + outage.explanation));
         ShardRoute catalog = context.router().route(Catalog.GROUP);
-        if (catalog != null && catalog.leader() == null) {
+        boolean lacksCatalog = catalog != null && catalog.leader() == null;
+        if (lacksCatalog) {
             problems.add("No leader is known for the cluster's metadata, so the cluster cannot repair itself.");
         }
-        namesOf(node -> !health.reaches(node))
-                .ifPresent(names -> problems.add("Nodes that " + self + " cannot reach: " + names + "."));
-        namesOf(node -> "false".equals(node.attributes().get(Peers.MEETS)))
-                .ifPresent(names -> problems.add("Nodes that cannot reach the meeting place: " + names + "."));
-        namesOf(node -> context.router().fullNodes().contains(node.name()))
-                .ifPresent(names ->
-                        problems.add("Nodes that are full: " + names + ". Their shards refuse writes that add data."));
+        // A storage-less node, such as the tool, may leave at any time.
+        namesOf(node -> (node.member() || node.lifecycle() == NodeInfo.Lifecycle.JOINING) && !health.reaches(node))
+                .ifPresent(names -> {
+                    problems.add("Nodes that " + self + " cannot reach: " + names + ".");
+                    steps.add("Start or replace " + names + ", or repair the network between the nodes.");
+                });
+        namesOf(node -> "false".equals(node.attributes().get(Peers.MEETS))).ifPresent(names -> {
+            problems.add("Nodes that cannot reach the meeting place: " + names + ".");
+            steps.add(announced(ShardHealth.MEETING_TROUBLE)
+                    .map(trouble -> trouble + ".")
+                    .orElse("Restore the access to the meeting place. The log of " + names + " gives the cause."));
+        });
+        namesOf(node -> context.router().fullNodes().contains(node.name())).ifPresent(names -> {
+            problems.add("Nodes that are full: " + names + ". Their shards refuse writes that add data.");
+            steps.add("Delete data, add a node, or give " + names + " more room. The log names what is short.");
+        });
         if (health.callsKeepFailing()) {
             problems.add("Calls on " + self
                     + " have timed out or were refused in the last seconds. Their exceptions give the reason.");
         }
+        if (problems.isEmpty()) {
+            return List.of();
+        }
+        // The report of a loss may outlast the loss for a moment.
+        if (loss.isPresent() && (shards.isEmpty() || lacksCatalog || !outages.isEmpty())) {
+            problems.add("A lost majority needs attention: " + loss.get());
+            steps.add("Bring the lost nodes back if you can. Otherwise, follow the advice on the lost majority.");
+        }
+        if (steps.isEmpty()) {
+            steps.addAll(stepsForSymptoms(lacksCatalog));
+        }
+        steps.forEach(step -> problems.add(NEXT_STEP + step));
         return List.copyOf(problems);
+    }
+
+    /** Returns the next steps if no node and no meeting place is known to be the cause. */
+    private List<String> stepsForSymptoms(boolean lacksCatalog) {
+        if (shards.isEmpty()) {
+            return List.of("Read this node's log, which says what the node is waiting for.");
+        } else if (!outages.isEmpty()) {
+            return outages.keySet().stream().map(outage -> outage.nextStep).toList();
+        }
+        return List.of(lacksCatalog ? ShardOutage.NO_LEADER.nextStep : "Read the exceptions in the application's log.");
+    }
+
+    /** Returns the first value that any node announces for an attribute. */
+    private Optional<String> announced(String attribute) {
+        return nodes.stream()
+                .filter(node -> node.state() == NodeInfo.State.UP)
+                .flatMap(node -> Stream.ofNullable(node.attributes().get(attribute)))
+                .findFirst();
     }
 
     /**

@@ -57,6 +57,7 @@ final class LocalClusterView extends AbstractClusterView {
             NodeServices services,
             Membership membership,
             Gossip gossip,
+            MajorityWatch watch,
             PlacementView placement,
             ControlProtocol control,
             ReadinessCheck readiness,
@@ -67,7 +68,7 @@ final class LocalClusterView extends AbstractClusterView {
                 services,
                 control,
                 readiness,
-                health(services, context.peers(), deployment),
+                health(services, context.peers(), deployment, watch),
                 context.events(),
                 gossip.attributes(),
                 failure);
@@ -87,13 +88,13 @@ final class LocalClusterView extends AbstractClusterView {
                 control,
                 majorities,
                 new LossAcceptance(context, deployment));
-        this.watch = new MajorityWatch(context, membership);
+        this.watch = watch;
         this.deployment = deployment;
     }
 
     private static ShardHealth health(
-            NodeServices services, Peers peers, Supplier<@Nullable NodeDeployment> deployment) {
-        return new ShardHealth(
+            NodeServices services, Peers peers, Supplier<@Nullable NodeDeployment> deployment, MajorityWatch watch) {
+        ShardHealth health = new ShardHealth(
                 services.context,
                 peer -> {
                     NodeStatus status = peers.liveStatus(peer);
@@ -107,6 +108,8 @@ final class LocalClusterView extends AbstractClusterView {
                             && host.group().shipping().isWaiting()
                             && own.blocksWaitingShards();
                 });
+        health.reportLossesOf(watch::problem);
+        return health;
     }
 
     LostMajorities majorities() {

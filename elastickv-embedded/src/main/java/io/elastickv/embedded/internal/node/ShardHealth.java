@@ -1,17 +1,21 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,10 +36,19 @@ public final class ShardHealth {
     /** The attribute of a node whose disk completes no writes. */
     static final String STUCK_DISK = "elastickv.stuck-disk";
 
+    /** The attribute with a node's {@link #loss}. */
+    static final String LOSS = "elastickv.loss";
+
+    /** The attribute that says why a node cannot reach its meeting place. */
+    static final String MEETING_TROUBLE = "elastickv.meeting-trouble";
+
     private static final String ATTRIBUTE = "elastickv.outages";
 
     /** A text in a status has at most 65,535 bytes. */
     private static final int MAX_ANNOUNCED_LENGTH = 60_000;
+
+    /** A character takes up to three bytes. */
+    private static final int MAX_LOSS_LENGTH = 20_000;
 
     /** A leader's uncommitted entry, and the time at which a tick first saw the entry. */
     private record Uncommitted(long term, long commitIndex, long sinceNanos) {
@@ -52,6 +65,7 @@ public final class ShardHealth {
     private final long patienceNanos;
     private volatile Map<Integer, Uncommitted> uncommitted = Map.of();
     private volatile Set<Integer> suspected = Set.of();
+    private volatile Supplier<@Nullable String> loss = () -> null;
 
     /**
      * Creates the check.
@@ -74,6 +88,16 @@ public final class ShardHealth {
                 .environment()
                 .adapt(Patience.class, Patience.DEFAULT)
                 .nanos();
+    }
+
+    /** Sets the source of {@link #loss}. */
+    void reportLossesOf(Supplier<@Nullable String> source) {
+        loss = source;
+    }
+
+    /** Returns the lost majority that this node has reported, with the way out. */
+    Optional<String> loss() {
+        return Optional.ofNullable(loss.get());
     }
 
     /** Returns whether calls on this node keep failing, whichever shards they use. */
@@ -182,7 +206,18 @@ public final class ShardHealth {
         String text = announced.toString();
         boolean diskChanged =
                 announce(attributes, STUCK_DISK, router.gate().diskProblem().isPresent() ? "true" : "");
-        return announce(attributes, ATTRIBUTE, text) || diskChanged;
+        boolean lossChanged = announce(
+                attributes,
+                LOSS,
+                loss().filter(one -> one.length() < MAX_LOSS_LENGTH).orElse(""));
+        MeetingStore place = context.config().deployment().meetingPlace();
+        boolean placeChanged = announce(
+                attributes,
+                MEETING_TROUBLE,
+                place != null && "false".equals(attributes.get(Peers.MEETS))
+                        ? place.trouble().orElse("")
+                        : "");
+        return announce(attributes, ATTRIBUTE, text) || diskChanged || lossChanged || placeChanged;
     }
 
     /** Sets an attribute, or removes it if the text is empty. Returns whether the attribute has changed. */

@@ -209,5 +209,8 @@ public final class RpcMethods {
     /** Asks whether a node is writing a checkpoint. Releases up to 0.5.0 have no handler, and count as not writing. */
     public static final int CHECKPOINT_TURN = 71;
 
+    /** Asks a node why it is in no cluster. The answer is a text. Releases up to 0.5.0 have no handler. */
+    public static final int WHY_OUTSIDE = 92;
+
     private RpcMethods() {}
 }

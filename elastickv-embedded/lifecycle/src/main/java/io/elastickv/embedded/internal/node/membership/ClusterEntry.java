@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.TransportException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -57,6 +58,7 @@ public final class ClusterEntry {
     private final NodeThreads threads;
     private final Greeting greeting;
     private final Router router;
+    private final OutsiderReasons outsiders;
     private volatile @Nullable Formation formation;
     private volatile @Nullable Joining joining;
     private volatile @Nullable ClusterSearch search;
@@ -72,12 +74,22 @@ public final class ClusterEntry {
         this.peers = context.peers();
         this.threads = context.threads();
         this.router = context.router();
+        this.outsiders = new OutsiderReasons(channel.rpc()::call);
         this.greeting = new Greeting(this::hello, directory == null ? null : directory.layout(), membership);
         channel.rpc()
                 .register(
                         RpcMethods.HELLO,
                         (from, payload, responder) ->
                                 greeting.answer(Hello.decode(payload), hello -> responder.reply(hello.encode())));
+    }
+
+    /** Tells the storage-less nodes that ask why this node is in no cluster. The source may block briefly. */
+    public void explainWith(Supplier<String> reason) {
+        channel.rpc()
+                .register(
+                        RpcMethods.WHY_OUTSIDE,
+                        (from, payload, responder) -> threads.callbacks()
+                                .execute(() -> responder.reply(reason.get().getBytes(StandardCharsets.UTF_8))));
     }
 
     /** Returns the hello that currently describes this node. */
@@ -152,7 +164,7 @@ public final class ClusterEntry {
 
     private void search(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         ClusterSearch attempt = new ClusterSearch(
-                hello(null), contacts.founder(), this::searched, this::hasLeft, channel.rpc()::call, found -> {
+                hello(null), contacts.founder(), this::searched, this::hasLeft, questions(), found -> {
                     if (found == null) {
                         form(List.of(channel.localAddress()), entered, refused);
                     } else if (directory == null) {
@@ -237,7 +249,7 @@ public final class ClusterEntry {
                 seeds,
                 this::callers,
                 this::hasLeft,
-                channel.rpc()::call,
+                questions(),
                 layout -> threads.control(() -> formed.accept(layout)),
                 member -> {
                     List<PeerAddress> others = new ArrayList<>(seeds);
@@ -251,6 +263,10 @@ public final class ClusterEntry {
         greeting.forms(attempt);
         threads.soonAndWhile(POLL_MILLIS, attempt::poll);
         return attempt;
+    }
+
+    private Formation.Questions questions() {
+        return config.storageless() ? outsiders : channel.rpc()::call;
     }
 
     private List<PeerAddress> callers() {
@@ -385,7 +401,7 @@ public final class ClusterEntry {
 
     /** Describes why the node is not in a cluster yet. */
     public String problem() {
-        return withRefusals(waitsFor());
+        return withRefusals(waitsFor() + outsiders.describe());
     }
 
     /**

@@ -74,7 +74,7 @@ public final class MajorityWatch {
     private long adviceNanos;
 
     private boolean advised;
-    private @Nullable String problem;
+    private volatile @Nullable String problem;
     private String loss = "";
 
     public MajorityWatch(NodeContext context, Membership membership) {
@@ -251,6 +251,11 @@ public final class MajorityWatch {
     /** Returns the loss that a disposable node has reported, or null if there is none. */
     public synchronized @Nullable String outage() {
         return config.deployment().disposable() ? problem : null;
+    }
+
+    /** Returns the reported loss and the way out, or null if there is none. Unlike the other methods, never blocks. */
+    public @Nullable String problem() {
+        return problem;
     }
 
     /** Returns the loss that was last reported, without the way out. */

@@ -47,6 +47,7 @@ interface HealthScripts {
             life.all().forEach(one -> one.databaseFault = SimulatedDatabase.Fault.DOWN);
             life.pass(15 * SECOND);
             assertVerdict(all, Health.DEGRADED, "cannot reach the meeting place");
+            assertVerdict(all, Health.DEGRADED, "Next step: Restore the access to the meeting place");
             assertThat(life.all()).allMatch(one -> one.readiness().isReady());
             assertRecovers(life, all);
         });
@@ -76,6 +77,7 @@ interface HealthScripts {
             life.pass(5 * SECOND);
             assertVerdict(List.of(victim), Health.UNAVAILABLE, "not serving");
             assertVerdict(others, Health.DEGRADED, "cannot reach: " + leader);
+            assertVerdict(others, Health.DEGRADED, "Next step: Start or replace " + leader);
             assertRecovers(life, all);
         });
     }
@@ -122,6 +124,32 @@ interface HealthScripts {
             stuck.diskHangs = false;
             assertRecovers(life, all);
             assertThat(stuck.readiness().isReady()).isTrue();
+        });
+    }
+
+    @Test
+    default void aStoragelessNodeThatHangsIsNoProblem() {
+        Scripts.script(life -> {
+            List<Instance> all = startIdleWithClient(life, 3);
+            all.get(3).setPaused(true);
+            for (int i = 0; i < 30; i++) {
+                life.pass(SECOND / 2);
+                assertVerdict(all.subList(0, 3), Health.HEALTHY, "");
+            }
+            all.get(3).setPaused(false);
+        });
+    }
+
+    @Test
+    default void everyNodeThatReachesASurvivorNamesTheWayOutOfALoss() {
+        Scripts.script(life -> {
+            List<Instance> all = startIdleWithClient(life, 3);
+            all.subList(1, 3).forEach(one -> one.setPaused(true));
+            life.eventually(() -> assertVerdict(
+                    List.of(all.get(0), all.get(3)),
+                    Health.UNAVAILABLE,
+                    "accept-loss --seeds " + all.get(0).endpoint()));
+            assertRecovers(life, all);
         });
     }
 
