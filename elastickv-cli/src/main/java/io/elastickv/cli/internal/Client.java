@@ -31,7 +31,8 @@ import picocli.CommandLine.ScopeType;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             " 0:success",
-            " 1:the key does not exist (for get and delete), or the lock has no holder (for force-unlock)",
+            " 1:the key does not exist (for get and delete), the lock has no holder (for force-unlock), or the"
+                    + " cluster is not healthy (for status --check)",
             " 2:the command line or the request is invalid",
             " 3:not applied: no leader or majority was reached in time, the cluster is overloaded, or a"
                     + " file could not be"
