@@ -7,11 +7,13 @@ import java.io.InputStream;
 import java.io.Serializable;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.SerializedLambda;
+import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.IdentityHashMap;
@@ -71,6 +73,11 @@ final class FunctionInputs {
     private final List<Instance> instances = new ArrayList<>();
     private final IdentityHashMap<Object, String> paths = new IdentityHashMap<>();
 
+    private final Set<String> declaringClasses = new HashSet<>();
+
+    /** The static fields that wait for the inspection of their classes' initializers, with the newest first. */
+    private final Deque<Field> unread = new ArrayDeque<>();
+
     private FunctionInputs(Class<?> functionClass, Set<String> hashedClasses) {
         this.functionClass = functionClass;
         this.hashedClasses = hashedClasses;
@@ -92,6 +99,7 @@ final class FunctionInputs {
             }
             for (int i = 0; i < objects.size(); i++) {
                 search.addValue("object " + i, objects.get(i));
+                search.addInstanceOf(objects.get(i).getClass());
             }
             search.run();
         } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
@@ -101,6 +109,7 @@ final class FunctionInputs {
     }
 
     private void addLambda(String path, SerializedLambda lambda) throws Unknown, ReflectiveOperationException {
+        declaringClasses.add(lambda.getCapturingClass().replace('/', '.'));
         for (int i = 0; i < lambda.getCapturedArgCount(); i++) {
             Object captured = lambda.getCapturedArg(i);
             if (captured != null
@@ -122,9 +131,7 @@ final class FunctionInputs {
     }
 
     private void add(Class<?> from, Reference reference) throws ClassNotFoundException {
-        // Logging has no effect on the terms, but a logger has many settings.
-        if (!reference.owner().startsWith("org/slf4j/")
-                && !reference.descriptor().startsWith("Lorg/slf4j/")) {
+        if (!Platform.hasNoInputs(reference)) {
             add(new Member(
                     Class.forName(reference.owner().replace('/', '.'), false, from.getClassLoader()), reference));
         }
@@ -142,6 +149,16 @@ final class FunctionInputs {
                 throw new Unknown("calls too much code");
             }
             follow(pending.remove());
+            while (pending.isEmpty() && !unread.isEmpty()) {
+                Field field = unread.pop();
+                read(field, field.getDeclaringClass().getName(), null);
+            }
+            if (pending.isEmpty()) {
+                instances.stream()
+                        .map(instance -> instance.object.getClass())
+                        .filter(this::mayReachPlatform)
+                        .forEach(this::addInstanceOf);
+            }
         }
         for (Member call : virtualCalls) {
             if (!Platform.contains(call.owner)
@@ -152,6 +169,17 @@ final class FunctionInputs {
                 throw new Unknown("calls an unknown implementation of " + call.owner.getName());
             }
         }
+    }
+
+    /** The platform can call an object's methods only if a method of the platform accepts the object. */
+    private boolean mayReachPlatform(Class<?> type) {
+        List<Class<?>> supertypes = supertypesOf(type);
+        return seen.stream()
+                .filter(member -> Platform.contains(member.owner))
+                .map(member -> member.reference.descriptor())
+                .map(descriptor -> descriptor.substring(0, descriptor.indexOf(')') + 1))
+                .anyMatch(parameters ->
+                        supertypes.stream().map(Class::descriptorString).anyMatch(parameters::contains));
     }
 
     private void follow(Member member) throws Unknown, IOException, ReflectiveOperationException {
@@ -222,6 +250,7 @@ final class FunctionInputs {
                                 .toMethodDescriptorString());
             }
         }
+        callbacks.remove("close()V");
         callbacks.forEach(signature -> add(new Member(type, new Reference(Use.SPECIAL, "", signature, ""))));
     }
 
@@ -240,13 +269,30 @@ final class FunctionInputs {
     private void addField(Field field) throws Unknown, IllegalAccessException {
         if (Modifier.isStatic(field.getModifiers())) {
             // The compiler's own fields, such as the table of a switch, follow from the code.
-            if (!field.isSynthetic()) {
-                read(field, field.getDeclaringClass().getName(), null);
+            // So does the empty message in the code that Protocol Buffers generates.
+            boolean isEmptyMessage = field.getName().equals("DEFAULT_INSTANCE")
+                    && supertypesOf(field.getType()).stream()
+                            .anyMatch(type -> type.getName().equals("com.google.protobuf.MessageLite"));
+            if (!field.isSynthetic() && !isEmptyMessage) {
+                addStaticField(field);
             }
         } else if (readFields.add(field)) {
             for (Instance instance : List.copyOf(instances)) {
                 read(field, instance.path, instance.object);
             }
+        }
+    }
+
+    /** Reading a field initializes its class, which must not happen early if the initializer reads other state. */
+    private void addStaticField(Field field) throws Unknown, IllegalAccessException {
+        Class<?> owner = field.getDeclaringClass();
+        boolean isInitialized = declaringClasses.contains(owner.getName())
+                || instances.stream().anyMatch(instance -> owner.isInstance(instance.object));
+        if (isInitialized || owner.isEnum() || !Modifier.isFinal(field.getModifiers())) {
+            read(field, owner.getName(), null);
+        } else {
+            add(new Member(owner, new Reference(Use.SPECIAL, "", "<clinit>", "()V")));
+            unread.push(field);
         }
     }
 
@@ -258,12 +304,23 @@ final class FunctionInputs {
         if (!Modifier.isFinal(field.getModifiers())) {
             throw new Unknown("reads the field " + name + ", which is not final");
         }
+        Class<?> owner = field.getDeclaringClass();
         // A final field is null while the constructor that declares the index has not set it.
         Object value = field.trySetAccessible() ? field.get(holder) : null;
         if (value == null) {
             throw new Unknown("reads the field " + name + ", which is null or inaccessible");
         }
+        if (value.equals(Array.get(Array.newInstance(field.getType(), 1), 0))
+                && isRunning(owner, holder == null ? "<clinit>" : "<init>")) {
+            throw new Unknown("reads the field " + name + ", which its constructor may not have set yet");
+        }
         addValue(path + " " + name, value);
+    }
+
+    private static boolean isRunning(Class<?> type, String method) {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(type.getName())
+                        && frame.getMethodName().equals(method)));
     }
 
     private void addValue(String path, Object value) throws Unknown, IllegalAccessException {
@@ -286,7 +343,7 @@ final class FunctionInputs {
             return;
         }
         instances.add(new Instance(path, value));
-        addInstanceOf(type);
+        addReceiver(type);
         for (Field field : List.copyOf(readFields)) {
             read(field, path, value);
         }

@@ -5,6 +5,7 @@ import io.elastickv.api.Codec;
 import io.elastickv.embedded.internal.index.ClassCode.Reference;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.MathContext;
 import java.nio.charset.Charset;
 import java.time.Clock;
 import java.time.ZoneId;
@@ -12,6 +13,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Currency;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -45,6 +47,8 @@ final class Platform {
             + "|java/(lang|util)/(\\w|\\$)+\\.|java/(math|text|time|nio/charset|lang/runtime)/"
             + "|java/util/(function|regex|stream|zip)/|java/lang/invoke/(LambdaMetafactory|StringConcatFactory)"
             + "|java/nio/\\w+\\.|java/net/(URI|URL..coder|IDN)|java/security/MessageDigest"
+            + "|java/util/concurrent/TimeUnit\\.|java/net/URL\\.get(Host|Path|Port|Protocol|Query)"
+            + "|java/sql/\\w+\\.(getTime\\(\\)|toInstant)"
             + "|java/io/(ByteArray|Data|String|\\w*Exception)");
     private static final Pattern READS_SETTINGS = Pattern.compile("java/lang/(System\\.(?!arraycopy)|\\w*Thread"
             + "|Runtime\\.|Process|ClassLoader|Module|Package|ScopedValue|Class\\.(forName|getResource|newInstance)"
@@ -58,7 +62,17 @@ final class Platform {
     private static final Pattern READS_CHARSET = Pattern.compile(
             "java/nio/charset/Charset\\.defaultCharset" + "|java/lang/String\\.(getBytes\\(\\)|<init>\\(\\[BI*\\))");
 
+    /** Loggers, Kotlin's null checks, and the accessors of libraries whose objects are values. */
+    private static final Pattern NO_INPUTS = Pattern.compile("org/slf4j/|kotlin/jvm/internal/Intrinsics\\.(check|throw)"
+            + "|com/google/protobuf/ByteString\\.|(com/fasterxml|tools)/jackson/databind/JsonNode\\.");
+
     private Platform() {}
+
+    /** Returns whether a member is known to make the terms depend on nothing but the function's argument. */
+    static boolean hasNoInputs(Reference reference) {
+        return NO_INPUTS.matcher(reference.owner() + "." + reference.name()).lookingAt()
+                || reference.descriptor().startsWith("Lorg/slf4j/");
+    }
 
     static boolean contains(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
@@ -117,9 +131,8 @@ final class Platform {
                     true);
         }
         boolean isTime = value.getClass().getPackageName().equals("java.time") && !(value instanceof Clock);
-        return isLiteral(value) || isTime || value instanceof Charset || value instanceof Class<?>
-                ? value.toString()
-                : null;
+        boolean isValue = isLiteral(value) || value instanceof MathContext || value instanceof Currency;
+        return isValue || isTime || value instanceof Charset || value instanceof Class<?> ? value.toString() : null;
     }
 
     /** The order of an immutable set differs between processes, so its elements must be sorted. */

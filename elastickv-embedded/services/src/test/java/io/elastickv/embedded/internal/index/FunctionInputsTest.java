@@ -13,6 +13,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -23,6 +24,7 @@ class FunctionInputsTest {
 
     private static final Pattern SPACES = Pattern.compile(" +");
     private static boolean lenient;
+    private static String suffix;
 
     interface Rule {
         String clean(String text);
@@ -158,6 +160,53 @@ class FunctionInputsTest {
         assertThat(versionOf(text -> Boolean.getBoolean("rule")).doubt()).contains("getBoolean");
         assertThat(versionOf(filledLater::contains).doubt()).contains("ArrayList");
         assertThat(versionOf((Rule rule) -> rule.clean("")).doubt()).contains("unknown implementation");
+    }
+
+    static final class Lazy {
+        static final String SUFFIX = Objects.requireNonNull(suffix);
+    }
+
+    static final class Constants {
+        static final Pattern DIGITS = Pattern.compile("[0-9]+");
+    }
+
+    @Test
+    void aClassIsNotInitializedEarlyIfItsInitializerReadsOtherState() {
+        assertThat(versionOf((String text) -> Constants.DIGITS.split(text)).doubt())
+                .isNull();
+        assertThat(versionOf((String text) -> text + Lazy.SUFFIX).doubt()).contains("suffix");
+        suffix = "set later";
+        assertThat(Lazy.SUFFIX).isEqualTo("set later");
+    }
+
+    static final class DeclaresEarly {
+        final Version version = versionOf(this::term);
+        private final boolean strips;
+
+        DeclaresEarly(boolean strips) {
+            this.strips = strips;
+        }
+
+        private String term(String text) {
+            return strips ? text.strip() : text;
+        }
+    }
+
+    @Test
+    void aFinalFieldThatItsConstructorHasNotSetCausesADoubt() {
+        assertThat(new DeclaresEarly(true).version.doubt()).contains("strips");
+    }
+
+    record Settings(int length, String nodeName) {}
+
+    private static Version ofSettings(Settings settings) {
+        return versionOf((String text) -> text.substring(settings.length()));
+    }
+
+    @Test
+    void aFieldThatTheFunctionDoesNotReadDoesNotCount() {
+        assertProvenAndDistinct(
+                ofSettings(new Settings(1, "a")), ofSettings(new Settings(1, "b")), ofSettings(new Settings(2, "a")));
     }
 
     @Test
