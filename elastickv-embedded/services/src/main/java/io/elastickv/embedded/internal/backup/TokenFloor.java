@@ -37,9 +37,8 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
             return;
         }
         try {
-            long floorMillis = Math.max(millis, wallMillis.getAsLong());
             for (int slot = 0; slot < KeySlot.COUNT; ) {
-                slot = raiseShard(store.until(deadlineNanos), slot, floorMillis) + 1;
+                slot = raiseShard(store.until(deadlineNanos), slot, millis) + 1;
             }
         } catch (ElastickvException e) {
             if (hasLocks()) {
@@ -65,19 +64,32 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
 
     /**
      * Returns the last slot of the raised range. A marker has an effect only if its time is ahead of the shard's clock,
-     * so the marker is repeated with a growing lead until the shard's version has passed the floor.
+     * so the marker is repeated with a growing lead until the shard's version has passed the shard's time. This node's
+     * clock plays no part, because a version in the future could repeat after the next restore.
      */
-    private int raiseShard(Store timed, int slot, long floorMillis) {
+    private int raiseShard(Store timed, int slot, long millis) {
+        if (!version.isActive(ClusterFeature.RANGES)) {
+            return mark(timed, slot, millis);
+        }
+        TransactionAnswer.Found shard = inspect(timed, slot);
+        long floorMicros = TimeUnit.MILLISECONDS.toMicros(Math.max(millis, shard.nowMillis()));
         for (long leadMillis = FIRST_LEAD_MILLIS; ; leadMillis *= 2) {
-            RestoreMarker marker = new RestoreMarker(slot, Math.max(floorMillis, wallMillis.getAsLong() + leadMillis));
-            int lastSlot = ((CommandResult.Covered) timed.await(false, here -> here.write(marker))).lastSlot();
-            TransactionQuery query = new TransactionQuery.Observe(lastSlot, List.of(), false, false);
-            if (timed.await(false, here -> here.read(query, TransactionAnswer.Observed.class))
-                            .version()
-                    >= TimeUnit.MILLISECONDS.toMicros(floorMillis)) {
+            int lastSlot = mark(timed, slot, Math.max(millis, shard.nowMillis() + leadMillis));
+            shard = inspect(timed, lastSlot);
+            if (shard.version() >= floorMicros) {
                 return lastSlot;
             }
         }
+    }
+
+    private static int mark(Store timed, int slot, long millis) {
+        CommandResult result = timed.await(false, here -> here.write(new RestoreMarker(slot, millis)));
+        return ((CommandResult.Covered) result).lastSlot();
+    }
+
+    private static TransactionAnswer.Found inspect(Store timed, int slot) {
+        TransactionQuery query = TransactionQuery.Read.ofMetadata(slot, List.of());
+        return timed.await(false, here -> here.read(query, TransactionAnswer.Found.class));
     }
 
     /**
