@@ -82,12 +82,7 @@ final class OlderVolumeIT {
                 assertThatThrownBy(() -> cluster.store(0).get(COUNTER)).isInstanceOf(ElastickvException.class);
             }
             stopAll(cluster);
-            Path saved = root.resolve("saved");
-            SavedStates.in(MeetingPlace.directory(root.resolve(place))).exportTo(saved);
-            try (LocalCluster next = LocalCluster.builder().nodes(1).startAndAwaitReady()) {
-                next.node(0).backups().importFrom(saved, ImportMode.INTO_EMPTY, PATIENCE);
-                assertThat(next.store(0).increment(COUNTER, 0)).isEqualTo(51);
-            }
+            assertThat(savedCounter()).isEqualTo(51);
 
             place = "new";
             restartAll(cluster);
@@ -104,6 +99,51 @@ final class OlderVolumeIT {
             rollBack(cluster, 1);
             cluster.awaitReady();
             assertThat(cluster.store(0).increment(COUNTER, 1)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void theLogFollowsAnOlderVolumeThatHasTakenWritesWhileTheMeetingPlaceWasDown() throws IOException {
+        try (LocalCluster cluster = start(1, MeetingPlaceWait.NEVER)) {
+            cluster.store(0).increment(COUNTER, 1);
+            DisposableCluster.awaitShipped(cluster.node(0));
+            cluster.stop(0);
+            copy(cluster.directoryOf(0), root.resolve("snapshot"));
+            cluster.restart(0);
+            incrementEachShard(cluster, 20);
+            DisposableCluster.awaitShipped(cluster.node(0));
+            cluster.stop(0);
+            cluster.wipe(0);
+            copy(root.resolve("snapshot"), cluster.directoryOf(0));
+            down = true;
+            cluster.restart(0);
+            cluster.store(0).increment(COUNTER, 1_000);
+            incrementEachShard(cluster, 50);
+            down = false;
+
+            DisposableCluster.awaitShipped(cluster.node(0));
+            assertThat(savedCounter()).isEqualTo(1_051);
+        }
+    }
+
+    private static void incrementEachShard(LocalCluster cluster, int times) {
+        Bytes other = Stream.iterate(0, i -> i + 1)
+                .map(i -> Bytes.utf8("key" + i))
+                .filter(key -> cluster.shardOf(key) != cluster.shardOf(COUNTER))
+                .findFirst()
+                .orElseThrow();
+        for (int i = 0; i < times; i++) {
+            cluster.store(0).increment(COUNTER, 1);
+            cluster.store(0).increment(other, 1);
+        }
+    }
+
+    private long savedCounter() throws IOException {
+        Path saved = root.resolve("saved");
+        SavedStates.in(MeetingPlace.directory(root.resolve(place))).exportTo(saved);
+        try (LocalCluster next = LocalCluster.builder().nodes(1).startAndAwaitReady()) {
+            next.node(0).backups().importFrom(saved, ImportMode.INTO_EMPTY, PATIENCE);
+            return next.store(0).increment(COUNTER, 0);
         }
     }
 

@@ -16,12 +16,12 @@ final class Cutter {
     /** The leaders that stood still at one instant. No write in the cut has begun after the time {@code millis}. */
     record Cut(Standings standings, long millis) {}
 
-    private final ShippingTask task;
+    private final CutClock clock;
     private final Sources sources;
     private int holdMillis = SHORTEST_HOLD_MILLIS;
 
-    Cutter(ShippingTask task, Sources sources) {
-        this.task = task;
+    Cutter(CutClock clock, Sources sources) {
+        this.clock = clock;
         this.sources = sources;
     }
 
@@ -34,7 +34,7 @@ final class Cutter {
     Cut cut(Set<String> nodes, Predicate<Standings> suffice) {
         Shipped nothing = sources.shipped(Map.of(), false);
         Standings cut = sources.survey(nodes, new Survey(holdMillis, nothing), holdMillis, suffice);
-        long millis = task.wallMillis();
+        long millis = clock.millis();
         int held = cut.groups().size();
         cut.keepUnchangedUntil(survey(nodes, nothing, suffice));
         adjustHold((suffice.test(cut) || cut.nodes().size() == nodes.size())

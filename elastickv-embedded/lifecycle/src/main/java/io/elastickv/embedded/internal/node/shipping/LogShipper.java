@@ -56,6 +56,7 @@ final class LogShipper {
     private final BaseSchedule schedule;
     private final LogSource local;
     private final Sources sources;
+    private final CutClock clock;
     private final Cutter cutter;
     private final ShipperHandOver handOver;
     private final RollbackCheck rollbacks;
@@ -83,7 +84,8 @@ final class LogShipper {
         this.schedule = new BaseSchedule(task);
         this.local = task.local();
         this.sources = new Sources(context, local);
-        this.cutter = new Cutter(task, sources);
+        this.clock = new CutClock(task::wallMillis, environment::nanoTime);
+        this.cutter = new Cutter(clock, sources);
         this.handOver = new ShipperHandOver(task, sources, cutter);
         this.rollbacks = new RollbackCheck(task, sources);
         this.owner = task.owner();
@@ -166,6 +168,7 @@ final class LogShipper {
 
     private void step(Offers.Taken taken, BooleanSupplier wanted) throws IOException {
         ShippedLogWriter open = usable ? writer : null;
+        clock.follow(open != null && failedRounds == 0 && local.mayBeShipped && isRestorable(open.log()) ? open : null);
         if (open == null) {
             open(wanted);
             offers.take(0); // A recovery may have fenced the log in order to void the offers so far.
@@ -258,6 +261,7 @@ final class LogShipper {
     /** Ships the offers that continue a complete log, and returns whether no offer is left. */
     private boolean shipOffers(ShippedLogWriter open, Offers.Taken taken) throws IOException {
         if (taken.offers().isEmpty()
+                || !local.mayBeShipped
                 || !open.log().isCompleteFor(cluster)
                 || open.log().needsRepair()) {
             return taken.offers().isEmpty();
@@ -277,7 +281,7 @@ final class LogShipper {
             }
         }
         if (!changed.isEmpty()) {
-            open.commit(task.wallMillis(), changed, List.of());
+            open.commit(clock.millis(), changed, List.of());
             sources.tell(taken.nodes(), sources.shipped(changed, true));
         }
         return all;
@@ -316,8 +320,10 @@ final class LogShipper {
         Shipped stored = sources.shipped(isOwn ? open.storedPositions() : Map.of(), isRestorable(log));
         Predicate<Standings> suffice = some -> some.hasAllLeaders(positions);
         Standings seen = cutter.survey(nodes, stored, suffice);
-        if (isRestorable(log)) {
-            rollbacks.run(log, open.storedPositions(), seen);
+        if (isRestorable(log) && rollbacks.hasDiverged(log, open.storedPositions(), seen)) {
+            hasGap = true;
+        } else {
+            local.mayBeShipped = true;
         }
         if (seen.isWhole()) {
             task.compared().set(true);
@@ -440,6 +446,7 @@ final class LogShipper {
                         committed.put(group, new Position(cut.lead(group).committed(), false)));
         String earlier = open.log().cluster();
         open.restart(cluster, committed, earlier.equals(cluster) || owner.succeeds(earlier), millis);
+        local.mayBeShipped = true;
         upkeep.requestSweep();
         beginBase(open, cut);
     }

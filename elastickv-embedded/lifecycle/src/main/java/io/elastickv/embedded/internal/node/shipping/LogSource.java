@@ -68,6 +68,9 @@ public final class LogSource implements ShippingGate.Policy {
     /** The other node that has sent the last survey. */
     volatile @Nullable String remoteShipper;
 
+    /** Whether the log may have entries that this node has appended since its start. */
+    volatile boolean mayBeShipped;
+
     /** Receives the offers while this node ships. */
     volatile @Nullable Offers localShipper;
 
@@ -80,6 +83,7 @@ public final class LogSource implements ShippingGate.Policy {
         Rpc rpc = context.channel().rpc();
         rpc.register(RpcMethods.LOG_SURVEY, (from, payload, responder) -> {
             remoteShipper = from;
+            mayBeShipped = true;
             survey(
                     ShippingProtocol.decode(payload, Survey::read),
                     report -> responder.reply(ShippingProtocol.encode(report)));

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.ReplicaReport;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Survey;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
 import io.elastickv.embedded.internal.node.shipping.stored.RecentBatches;
@@ -32,6 +33,9 @@ final class RollbackCheck {
 
     private static final long SURVEY_MILLIS = 2_000;
 
+    /** A recovery that has accepted a loss raises the version of a group's configuration by at least this much. */
+    private static final long RECOVERY_VERSIONS = 100;
+
     private final ShippingTask task;
     private final NodeConfig config;
     private final Sources sources;
@@ -44,45 +48,77 @@ final class RollbackCheck {
     }
 
     /**
-     * Stops the node and throws an exception if a leader lacks acknowledged writes of a restorable log. Blocks.
+     * Returns whether the replicas' entries differ from those of a restorable log, which then needs a new base. Blocks.
      *
      * @param asked the positions that the survey has named as shipped
+     * @throws IOException after stopping the node, if a leader lacks acknowledged writes
      */
-    void run(ShippedLog log, Map<Integer, Position> asked, Standings seen) throws IOException {
+    boolean hasDiverged(ShippedLog log, Map<Integer, Position> asked, Standings seen) throws IOException {
         if (config.deployment().disposable()) {
-            return; // Such a cluster compares its replicas with the log when it recovers.
+            return false; // Such a cluster compares its replicas with the log when it recovers.
         }
+        boolean diverged = false;
         for (int group : seen.groups()) {
             Position shipped = asked.get(group);
-            // A recovery that has accepted a loss gives the group a newer configuration.
             if (shipped == null
                     || shipped.parent() != Position.NO_PARENT
-                    || seen.leader(group).hasShipped()
-                    || seen.lead(group).members().version() > shipped.last().configuration()) {
+                    || seen.lead(group).members().version() - shipped.last().configuration() >= RECOVERY_VERSIONS) {
                 continue;
             }
-            List<RestorePoint> points = log.points();
-            Instant end = Instant.ofEpochMilli(points.get(points.size() - 1).millis());
-            if (!mayFollowPowerFailure(log, group, shipped, seen)) {
-                String reason = "refused: the data directories are older than the log in the meeting place, which ends"
-                        + " at " + end + " and has writes that " + GroupName.of(group) + " lacks. The directories were"
-                        + " probably restored from a snapshot. To keep those writes, run 'elastickv export-saved PLACE"
-                        + " FILE', start the cluster with empty directories and a new meeting place, and run"
-                        + " 'elastickv import FILE'. To continue with the older data, only set a new meeting place";
-                task.owner().fail(reason);
-                throw new IOException(reason);
-            }
-            if (warnings.tryAcquire(task.environment().nanoTime())) {
-                LOG.warn(
-                        "node {}: {} lacks the last writes of the log in the meeting place. After a crash or a power"
-                                + " failure, these writes were not synced yet. If a data directory was restored from a"
-                                + " snapshot instead, save the writes now with"
-                                + " 'elastickv export-saved PLACE FILE --at {}'",
-                        config.name(),
-                        GroupName.of(group),
-                        end);
+            if (!seen.leader(group).hasShipped()) {
+                if (!mayFollowPowerFailure(log, group, shipped, seen)) {
+                    throw refuse(log, group);
+                }
+                warn(
+                        log,
+                        group,
+                        "After a crash or a power failure, these writes were not synced yet. If a data directory"
+                                + " was restored from a snapshot instead");
+            } else if (reusesTerm(shipped, seen.leader(group))) {
+                // A refusal would not last, because the next start could not detect the reused term.
+                diverged = true;
+                warn(
+                        log,
+                        group,
+                        "The data directory was restored from a snapshot, and has taken other writes since."
+                                + " The log continues from the directory's data. If you need the missing writes");
             }
         }
+        return diverged;
+    }
+
+    /** A leader's term has begun since its node's start, so only this process can have shipped entries of that term. */
+    private boolean reusesTerm(Position shipped, ReplicaReport leader) {
+        return !task.local().mayBeShipped
+                && leader.node().equals(config.name())
+                && leader.term() <= shipped.last().term();
+    }
+
+    private IOException refuse(ShippedLog log, int group) {
+        String reason = "refused: the data directories are older than the log in the meeting place, which ends at "
+                + endOf(log) + " and has writes that " + GroupName.of(group) + " lacks. The directories were probably"
+                + " restored from a snapshot. To keep those writes, run 'elastickv export-saved PLACE FILE', start the"
+                + " cluster with empty directories and a new meeting place, and run 'elastickv import FILE'. To"
+                + " continue with the older data, only set a new meeting place";
+        task.owner().fail(reason);
+        return new IOException(reason);
+    }
+
+    private void warn(ShippedLog log, int group, String explanation) {
+        if (warnings.tryAcquire(task.environment().nanoTime())) {
+            LOG.warn(
+                    "node {}: {} lacks the last writes of the log in the meeting place. {}, save them now with"
+                            + " 'elastickv export-saved PLACE FILE --at {}'",
+                    config.name(),
+                    GroupName.of(group),
+                    explanation,
+                    endOf(log));
+        }
+    }
+
+    private static Instant endOf(ShippedLog log) {
+        List<RestorePoint> points = log.points();
+        return Instant.ofEpochMilli(points.get(points.size() - 1).millis());
     }
 
     /** The only voter of a waiting group ships one run of commands while it syncs them, and acknowledges them later. */

@@ -15,8 +15,9 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  *
  * <p>If the cuts' times step back, either the cuts before the step were ahead, or the cuts after the step were behind.
- * The cuts that span the shorter time count as wrong, and so do cuts that still lie in the future. A cut that was ahead
- * is never chosen, but a later cut includes its writes. A cut that was behind gets the time of its predecessor.
+ * The jump forward that belongs to the step tells which, if the shipper has recorded its clock's jumps. Otherwise, a
+ * pause in the writes looks like a jump. In doubt, the cuts count as behind, which gives the earlier state. A cut that
+ * was ahead is never chosen, but a later cut includes its writes. A cut that was behind gets its predecessor's time.
  */
 final class CutTimes {
     private static final Logger LOG = LoggerFactory.getLogger(CutTimes.class);
@@ -32,8 +33,9 @@ final class CutTimes {
      *
      * @param period the index of the period
      * @param number the number of cuts since the period's first state
+     * @param followsJump whether the log records that the clock has jumped between the previous cut and this one
      */
-    record Cut(int period, long number, long millis) {}
+    record Cut(int period, long number, long millis, boolean followsJump) {}
 
     private final long wantedMillis;
     private final long nowMillis;
@@ -88,28 +90,40 @@ final class CutTimes {
                 }
             }
             long millis = trusted.isEmpty() ? cut.millis : Math.max(cut.millis, trusted.getLast().millis);
-            trusted.add(new Cut(cut.period, cut.number, millis));
+            trusted.add(new Cut(cut.period, cut.number, millis, cut.followsJump));
         }
         return trusted.stream().filter(cut -> cut.millis <= wantedMillis).reduce((older, newer) -> newer);
     }
 
-    /** Compares the spans of the conflicting cuts on both sides of the step back that precedes a cut. */
+    /** Judges the step back that precedes a cut. */
     private boolean wasAhead(Deque<Cut> trusted, int index) {
-        long high = trusted.getLast().millis;
-        long low = cuts.get(index).millis;
-        long aheadSince = high;
+        Cut high = trusted.getLast();
+        Cut low = cuts.get(index);
+        long step = high.millis - low.millis;
+        Cut firstAhead = high;
+        long gapBefore = Long.MAX_VALUE;
         for (Iterator<Cut> earlier = trusted.descendingIterator(); earlier.hasNext(); ) {
-            long millis = earlier.next().millis;
-            if (millis <= low) {
+            Cut cut = earlier.next();
+            if (cut.millis <= low.millis) {
+                gapBefore = firstAhead.millis - cut.millis;
                 break;
             }
-            aheadSince = millis;
+            firstAhead = cut;
         }
-        long behindUntil = low;
-        for (int i = index; i < cuts.size() && cuts.get(i).millis < high; i++) {
-            behindUntil = Math.max(behindUntil, cuts.get(i).millis);
+        int end = index;
+        while (end < cuts.size() && cuts.get(end).millis < high.millis) {
+            end++;
         }
-        return high > nowMillis || high - aheadSince < behindUntil - low;
+        long lastBehind = cuts.get(end - 1).millis;
+        boolean isShorter = high.millis - firstAhead.millis < lastBehind - low.millis;
+        if (high.millis > nowMillis || gapBefore < step - PRECISION_MILLIS) {
+            return high.millis > nowMillis;
+        } else if (!low.followsJump) {
+            long gapAfter = (end < cuts.size() ? cuts.get(end).millis : nowMillis) - lastBehind;
+            return (gapBefore == Long.MAX_VALUE && isShorter) || gapAfter < step - PRECISION_MILLIS;
+        }
+        boolean jumpsForwardAfterwards = end < cuts.size() && cuts.get(end).followsJump;
+        return !jumpsForwardAfterwards || (firstAhead.followsJump && isShorter);
     }
 
     private void warnIfAmbiguous(long high, long low) {

@@ -15,36 +15,30 @@ final class MomentSearch implements LogItems.Visitor {
     private final List<LogPeriod> periods;
     private final Executor readers;
     private final long wantedMillis;
-    private CutTimes times;
+    private final CutTimes times;
     private int period;
     private long number;
+    private long lastMillis;
+
+    /** The number of the newest cuts that are empty and have the same time. Two such cuts precede a clock's jump. */
+    private int equalEmptyCuts;
 
     MomentSearch(ShippedLog log, long wantedMillis, Executor readers) {
         this.log = log;
         this.periods = log.head.history.periods();
         this.readers = readers;
         this.wantedMillis = wantedMillis;
-        this.times = newTimes();
-    }
-
-    private CutTimes newTimes() {
-        return new CutTimes(wantedMillis, Environment.SYSTEM.wallMillis());
+        this.times = new CutTimes(wantedMillis, Environment.SYSTEM.wallMillis());
     }
 
     /** Returns nothing if the log does not cover the time. Blocks. */
     Optional<Moment> run() throws IOException {
-        for (period = firstCandidate(); period < periods.size(); period++) {
-            boolean endsEarlier = readUpToGap() && periods.get(period).last().millis() < wantedMillis;
-            if (!endsEarlier) {
-                return times.find()
-                        .map(cut -> new Moment(
-                                periods.get(cut.period()).first(),
-                                periods.get(cut.period()).last(),
-                                cut.number()));
-            }
-            times = newTimes();
-        }
-        return Optional.empty();
+        readFrom(firstCandidate());
+        return times.find()
+                .flatMap(cut -> Optional.of(periods.get(cut.period()))
+                        .filter(found -> found.continued()
+                                || wantedMillis <= found.last().millis())
+                        .map(found -> new Moment(found.first(), found.last(), cut.number())));
     }
 
     /** A period that seems to begin after the wanted time may have begun while the clock was ahead. */
@@ -59,33 +53,31 @@ final class MomentSearch implements LogItems.Visitor {
                 .orElse(open.isEmpty() ? periods.size() : open.get(0));
     }
 
-    /** Reads consecutive periods for as long as that is necessary, and returns whether a gap has ended the reading. */
-    private boolean readUpToGap() throws IOException {
+    private void readFrom(int first) throws IOException {
         Downloads downloads = new Downloads(log.place, Environment.SYSTEM, Downloads.BRIEF, () -> true);
-        for (int first = period; period < periods.size(); period++) {
-            LogPeriod next = periods.get(period);
-            number = 0;
-            times.add(new CutTimes.Cut(period, number, next.first().millis()));
-            LogBatches batches = new LogBatches(log, next.first().endSegment(), next.last(), downloads, readers);
-            try {
+        try {
+            for (period = first; period < periods.size() && !times.isSettled(); period++) {
+                LogPeriod next = periods.get(period);
+                number = 0;
+                times.add(new CutTimes.Cut(period, number, next.first().millis(), false));
+                LogBatches batches = new LogBatches(log, next.first().endSegment(), next.last(), downloads, readers);
                 while (batches.hasNext() && !times.isSettled()) {
                     LogItems.read(batches.next(), this);
                 }
-            } catch (DamagedLogException e) {
-                if (period == first && !times.hasPassed()) {
-                    throw e;
-                }
-                return false; // The wanted state does not need the damaged part.
             }
-            if (times.isSettled() || !next.continued()) {
-                return !times.isSettled();
+        } catch (DamagedLogException e) {
+            // The wanted state does not need a part that follows its time.
+            if (period == first && !times.hasPassed()) {
+                throw e;
             }
         }
-        return false;
     }
 
     @Override
     public void cut(long millis, Map<Integer, Position> changed, List<Integer> ended) {
-        times.add(new CutTimes.Cut(period, ++number, millis));
+        boolean isEmpty = changed.isEmpty() && ended.isEmpty();
+        times.add(new CutTimes.Cut(period, ++number, millis, isEmpty && equalEmptyCuts == 2));
+        equalEmptyCuts = !isEmpty ? 0 : millis == lastMillis ? Math.min(2, equalEmptyCuts + 1) : 1;
+        lastMillis = millis;
     }
 }

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -142,6 +143,13 @@ public final class ShippedLogWriter {
             appender.storedPositions = new TreeMap<>(head.positions);
         }
         appender.endBatch(millis, changed, ended);
+    }
+
+    /** Records a jump of the wall clock as three empty cuts: two at the former time, and one at the new time. */
+    public void commitClockJump(long formerMillis, long millis) throws IOException {
+        defer(formerMillis, Map.of(), List.of());
+        defer(formerMillis, Map.of(), List.of());
+        commit(millis, Map.of(), List.of());
     }
 
     public boolean hasDeferred() {

@@ -311,7 +311,7 @@ final class LogExportTest {
     void aClockThatWasBrieflyAheadHidesNoLaterWrite(boolean publishes, boolean restarts) throws IOException {
         writer.keepHistory();
         retention = new Retention(1, 1, 6_000_000, true);
-        millis += 600_000;
+        writer.commitClockJump(millis, millis += 600_000);
         if (restarts) {
             writer.restart(CLUSTER, Map.of(), true, millis);
         }
@@ -321,7 +321,7 @@ final class LogExportTest {
             storeSnapshotOf(0);
             publishWithSnapshotOf(1);
         }
-        millis -= 598_000;
+        writer.commitClockJump(millis + 2_000, millis -= 598_000);
         put(0, LEFT, "after the correction");
         Instant beforeMistake = Instant.ofEpochMilli(millis + 3_000);
         millis += 5_000;
