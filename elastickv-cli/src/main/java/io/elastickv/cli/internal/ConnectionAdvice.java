@@ -32,6 +32,9 @@ final class ConnectionAdvice {
                     + (foundSeeds ? "that this machine can reach its instances" : "check --seeds");
         }
         return message + ". "
+                + (settings.engine().stack() == null
+                        ? "A seed accepts connections, but does not answer. Check that its process is not frozen. "
+                        : "")
                 + (foundSeeds
                         ? "Check that the instances can reach this machine at --host"
                         : settings.engine().advice());

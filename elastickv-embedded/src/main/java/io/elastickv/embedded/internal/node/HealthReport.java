@@ -96,7 +96,9 @@ final class HealthReport {
         namesOf(node -> (node.member() || node.lifecycle() == NodeInfo.Lifecycle.JOINING) && !health.reaches(node))
                 .ifPresent(names -> {
                     problems.add("Nodes that " + self + " cannot reach: " + names + ".");
-                    steps.add("Start or replace " + names + ", or repair the network between the nodes.");
+                    // A replacement cannot restore a majority.
+                    steps.add((loss.isEmpty() ? "Start or replace " : "Start ") + names
+                            + ", or repair the network between the nodes.");
                 });
         namesOf(node -> "false".equals(node.attributes().get(Peers.MEETS))).ifPresent(names -> {
             problems.add("Nodes that cannot reach the meeting place: " + names + ".");

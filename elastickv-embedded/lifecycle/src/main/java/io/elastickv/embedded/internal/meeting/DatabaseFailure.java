@@ -25,7 +25,9 @@ public enum DatabaseFailure {
             type(UnknownHostException.class),
             "The database's host name is unknown. Check the JDBC URL and the name service"),
     TLS(
-            type(SSLHandshakeException.class).or(text("does not support SSL")).or(code(3159)),
+            type(SSLHandshakeException.class)
+                    .or(text("does not support SSL", "SSL root certificate", "SSL certificate file", "SSL key file"))
+                    .or(code(3159)),
             "The database and the driver cannot agree on TLS. Check the certificates and the driver's SSL settings"),
     TOO_MANY_CONNECTIONS(
             state("53300").or(code(1040, 1203, 1226)),
@@ -48,8 +50,8 @@ public enum DatabaseFailure {
             "The database does not exist on that server. Create the database, or correct the JDBC URL"),
     NO_SCHEMA(
             state("3F000").or(code(90079)),
-            "The connection has no usable schema. Check that the schema exists, is on the search path, and may be used by"
-                    + " the user"),
+            "The connection has no usable schema. Check that the schema exists, is on the search path, and may be"
+                    + " used by the user"),
     READ_ONLY(
             state("25006").or(code(1290, 1792, 1836, 90097)),
             "The connection is read-only. Connect to the primary server, and turn off any read-only setting of the"
@@ -87,6 +89,9 @@ public enum DatabaseFailure {
     POOL_CLOSED(
             text(") has been closed", "has been disposed", "Data source is closed", "Connection pool closed"),
             "The connection pool is closed. Close the pool only after the node"),
+    POOL_CANNOT_CONNECT(
+            text("(total=0, active=0,").and(failure -> !(failure.getCause() instanceof SQLException)),
+            "The pool cannot open a connection. Check that the database is running and reachable"),
     POOL_EXHAUSTED(
             text("Connection is not available, request timed out", "Login timeout", "Pool empty", "waiting for idle")
                     .and(failure -> !(failure.getCause() instanceof SQLException)),

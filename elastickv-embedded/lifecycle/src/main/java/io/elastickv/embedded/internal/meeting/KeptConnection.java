@@ -351,7 +351,7 @@ final class KeptConnection {
             return "All connections of the pool are in use. " + DatabaseFailure.ENLARGE_POOL;
         }
         DatabaseFailure known = refusal;
-        if (known != null) {
+        if (known != null && known != DatabaseFailure.POOL_EXHAUSTED) {
             return known.advice();
         }
         return exhausted.isPresent()

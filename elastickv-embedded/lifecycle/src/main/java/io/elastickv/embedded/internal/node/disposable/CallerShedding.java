@@ -56,7 +56,8 @@ final class CallerShedding {
 
     static String whyStalled(MeetingStore place, double slowdown) {
         if (slowdown >= STARVED_FACTOR) {
-            return "This node is short of processor time. Check its processor limit and its garbage collection";
+            return "This node is short of processor time. Check its processor limit and its garbage collection"
+                    + place.trouble().map(reason -> ". " + reason).orElse("");
         }
         return place.trouble()
                 .orElseGet(() -> "A request to the " + place.describe() + " has taken more than a second. Check its"
