@@ -3,6 +3,7 @@ package io.elastickv.cli.internal;
 import io.elastickv.cli.internal.jsonl.JsonLinesExport;
 import io.elastickv.cli.internal.jsonl.JsonLinesImport;
 import io.elastickv.embedded.internal.backup.file.FileProblems;
+import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -158,23 +158,16 @@ final class JsonLinesCommands {
 
         Scratch(Path parent) throws IOException {
             directory = Files.createTempDirectory(parent, "elastickv-unfinished-");
-            directory.toFile().deleteOnExit();
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> FileTrees.deleteQuietly(directory)));
         }
 
         Path file(String name) {
-            Path file = directory.resolve(name);
-            file.toFile().deleteOnExit();
-            return file;
+            return directory.resolve(name);
         }
 
         @Override
         public void close() throws IOException {
-            try (Stream<Path> files = Files.list(directory)) {
-                for (Path file : files.toList()) {
-                    Files.delete(file);
-                }
-            }
-            Files.delete(directory);
+            FileTrees.delete(directory);
         }
     }
 }

@@ -329,7 +329,9 @@ class CopyRedisIT {
         call(ours, "SELECT 7");
         call(ours, "SET other 1");
 
-        assertThat(copyBetween(ourUrl(), redisUrl(), 0)).contains("9 copied").doesNotContain("warning");
+        assertThat(copyBetween(ourUrl(), redisUrl(), 0))
+                .contains("9 copied", "shows no queues")
+                .containsOnlyOnce("warning");
 
         assertSameReplies("SELECT 7", "GET other", "SELECT 0");
         assertSameReplies(reads.toArray(String[]::new));

@@ -52,7 +52,10 @@ final class HashCopier {
         for (int i = 0; i < items.size(); i += 2) {
             command.add(items.get(i));
         }
-        Object times = source.callIfKnown(command.toArray());
+        Object times = source.callIfPossible(command.toArray());
+        if (times == null && mayHaveExpiringFields()) {
+            times = source.callIfKnown(command.toArray()); // A missing permission now stops the copy.
+        }
         sourceHasExpiry = times != null;
         if (times != null && list(times).isEmpty()) {
             throw new KeyException("the key was deleted during the copy");
@@ -66,5 +69,10 @@ final class HashCopier {
                     + " store those fields as separate keys, or remove their expiry with HPERSIST");
         }
         targetChecked = true;
+    }
+
+    private boolean mayHaveExpiringFields() {
+        String keyspace = Link.text(source.callIfPossible("INFO", "keyspace"));
+        return !keyspace.contains("subexpiry=0") || keyspace.matches("(?s).*subexpiry=[1-9].*");
     }
 }

@@ -115,9 +115,11 @@ final class Link implements AutoCloseable {
     }
 
     private IllegalStateException failed(JedisException e) {
+        // The arguments are the user's data.
+        String message = String.valueOf(e.getMessage()).replaceFirst("(?s), with args beginning with.*", "");
         Throwable cause = e.getCause() != null || e.getSuppressed().length == 0 ? e.getCause() : e.getSuppressed()[0];
         return new IllegalStateException(
-                endpoint + ": " + e.getMessage() + (cause == null ? "" : " (" + cause.getMessage() + ")"), e);
+                endpoint + ": " + message + (cause == null ? "" : " (" + cause.getMessage() + ")"), e);
     }
 
     static byte[] bytes(@Nullable Object word) {

@@ -72,7 +72,7 @@ public final class RedisCopy {
         long evicted = checks.evictedDuringCopy();
         if (evicted > 0) {
             throw new IllegalStateException(options.to + " evicted " + evicted + " keys during the copy ("
-                    + report.totals().describe() + "), so copied keys may be missing; raise its maxmemory and repeat"
+                    + report.totals().describe() + "), so copied keys may be missing; give it more memory and repeat"
                     + " the command");
         }
         return report.totals();
@@ -99,7 +99,11 @@ public final class RedisCopy {
             if (e.getCause() instanceof RuntimeException failure) {
                 throw failure;
             }
-            throw new IllegalStateException(String.valueOf(e.getCause()), e);
+            throw new IllegalStateException(
+                    e.getCause() instanceof OutOfMemoryError
+                            ? "a collection's elements do not fit into the heap, so start java with a larger -Xmx"
+                            : String.valueOf(e.getCause()),
+                    e);
         } finally {
             threads.shutdownNow();
             threads.awaitTermination(1, TimeUnit.MINUTES);

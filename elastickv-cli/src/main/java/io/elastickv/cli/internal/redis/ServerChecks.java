@@ -8,11 +8,13 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** Finds the properties of the two servers that prevent a copy, or that make a copy incomplete. Not thread-safe. */
 final class ServerChecks {
 
     private static final long MAX_CLOCK_DIFFERENCE_SECONDS = 10;
+    private static final int ELASTICKV_DATABASES = 16;
 
     private final RedisCopy.Options options;
     private final Consumer<String> warnings;
@@ -32,6 +34,10 @@ final class ServerChecks {
             checkTarget(from, to);
             SortedSet<Integer> databases = databases(from, target);
             warnOfOtherNodes(from);
+            if (isElastickv(from)) {
+                warnings.accept("the Redis port of " + options.from() + " shows no queues or ID generators, and shows"
+                        + " ephemeral entries as permanent: use 'elastickv export' for a complete copy");
+            }
             warnOfClocks(from, to);
             warnOfLeftovers(source, "libraries of functions", "FUNCTION", "LIST");
             warnOfLeftovers(source, "search indexes", "FT._LIST");
@@ -47,9 +53,11 @@ final class ServerChecks {
         }
     }
 
-    /** Elastickv never evicts the keys of a copy, so its evictions do not count. */
+    /** Without a policy, Elastickv evicts only the entries of caches, which are no keys of the copy. */
     private static long evictedKeys(Map<String, String> info) {
-        return isElastickv(info) ? 0 : Long.parseLong(info.getOrDefault("evicted_keys", "0"));
+        return isElastickv(info) && "noeviction".equals(info.get("maxmemory_policy"))
+                ? 0
+                : Long.parseLong(info.getOrDefault("evicted_keys", "0"));
     }
 
     private void checkTarget(Map<String, String> from, Map<String, String> to) {
@@ -74,6 +82,10 @@ final class ServerChecks {
             from.keySet().stream()
                     .filter(name -> name.matches("db\\d+"))
                     .forEach(name -> databases.add(Integer.valueOf(name.substring(2))));
+            if (databases.isEmpty() && isElastickv(from)) {
+                // A node lists no database if it cannot count the keys in time.
+                IntStream.range(0, ELASTICKV_DATABASES).forEach(databases::add);
+            }
         }
         for (int database : databases) {
             try {
