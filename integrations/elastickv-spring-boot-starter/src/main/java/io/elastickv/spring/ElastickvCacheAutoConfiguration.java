@@ -9,7 +9,9 @@ import io.elastickv.spring.CacheProperties.Single;
 import io.elastickv.spring.cache.CacheSettings;
 import io.elastickv.spring.cache.CacheStatistics;
 import io.elastickv.spring.cache.ElastickvCacheManager;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -68,9 +70,12 @@ final class ElastickvCacheAutoConfiguration {
         var started = new AtomicReference<ElastickvCacheManager>();
         Predicate<String> exists = name -> declared.contains(name)
                 || (started.get() != null && named.names().contains(name) && isInUse(node, started.get(), name));
-        var manager = ElastickvCacheManager.withSettings(
-                node,
-                name -> named.find(name, exists).map(own -> settings(own, all)).orElse(defaults));
+        var manager = ElastickvCacheManager.withSettings(node, name -> {
+            Map<String, Boolean> answers = new HashMap<>(); // Each question may wait for the cluster.
+            return named.find(name, other -> answers.computeIfAbsent(other, exists::test))
+                    .map(own -> settings(own, all))
+                    .orElse(defaults);
+        });
         declared.forEach(manager::getCache);
         named.names().forEach(manager::getCache);
         started.set(manager);

@@ -59,7 +59,9 @@ final class MapPolicyProperties implements AutoCloseable {
 
     void applyTo(Elastickv builder) {
         defaultPolicy.ifPresent(builder::defaultMapPolicy);
-        maps.names()
+        // A policy that mixes several spellings must wait until it is known which of these maps exist.
+        maps.names().stream()
+                .filter(name -> maps.find(name).equals(maps.find(name, any -> true)))
                 .forEach(name ->
                         builder.mapPolicy(name, maps.find(name).orElseThrow().toPolicy()));
         builder.mapPolicies(this::open);
@@ -150,7 +152,8 @@ final class MapPolicyProperties implements AutoCloseable {
             LOG.warn(
                     "The map \"{}\" no longer has the policy from the properties for a similar name, because a map with"
                             + " exactly that name exists. An entry that has received an expiry keeps it until its next"
-                            + " write. Write the name in brackets, as in elastickv.maps[NAME], to match it exactly.",
+                            + " write. If the map needs that policy, set it under elastickv.maps[NAME], which matches"
+                            + " exactly.",
                     name);
         }
     }

@@ -79,6 +79,26 @@ class NodeLauncherIT {
     }
 
     @Test
+    void twoStoredMapsWithSimilarNamesDoNotShareTheirProperties() {
+        configured("a").run(context -> {
+            map(context, "api-keys").put("k", "v");
+            map(context, "api_keys").put("k", "v");
+        });
+        configured("a")
+                .withPropertyValues(
+                        "elastickv.maps.api-keys.time-to-live=1h",
+                        "elastickv.maps.api_keys.max-size=5",
+                        "elastickv.await-cluster=60s")
+                .run(context -> {
+                    MapPolicy hour = MapPolicy.none().withTimeToLive(Duration.ofHours(1));
+                    var map = map(context, "api-keys");
+                    await().atMost(Duration.ofSeconds(60))
+                            .until(() -> !map.policy().equals(MapPolicy.none()));
+                    assertThat(map.policy()).isEqualTo(hour);
+                });
+    }
+
+    @Test
     void aStoredMapKeepsItsPropertiesToItselfWithoutBeingOpened() {
         MapPolicy hour = MapPolicy.none().withTimeToLive(Duration.ofHours(1));
         configured("a").run(context -> {

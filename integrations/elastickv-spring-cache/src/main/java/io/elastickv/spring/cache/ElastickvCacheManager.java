@@ -119,11 +119,21 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
             stored = CacheRoom.of(node).storedCaches().stream()
                     .filter(map -> map.startsWith(CacheEntries.MAP_PREFIX))
                     .map(map -> map.substring(CacheEntries.MAP_PREFIX.length()))
+                    .filter(this::hasSettings)
                     .collect(toUnmodifiableSet());
         } catch (ElastickvException e) {
             unlisted.log(e);
         }
         return Stream.concat(caches.keySet().stream(), stored.stream()).collect(toUnmodifiableSet());
+    }
+
+    /** An application's function may know only that application's caches, and callers open every listed cache. */
+    private boolean hasSettings(String name) {
+        try {
+            return caches.containsKey(name) || settingsByName.apply(name) != null;
+        } catch (RuntimeException unknown) {
+            return false;
+        }
     }
 
     /**

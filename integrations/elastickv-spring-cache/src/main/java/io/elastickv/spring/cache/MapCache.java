@@ -144,14 +144,11 @@ final class MapCache implements Cache {
     public void put(Object key, @Nullable Object value) {
         if (inTransaction()) {
             String at = entries.keyOf(key);
-            TransactionEnd.defer(() -> putNow(at, value), () -> discardCopy(at));
+            Bytes encoded = entries.encode(value);
+            TransactionEnd.defer(() -> spans.run("put", () -> write(at, encoded)), () -> discardCopy(at));
         } else {
             spans.run("put", () -> write(entries.keyOf(key), entries.encode(value)));
         }
-    }
-
-    private void putNow(String at, @Nullable Object value) {
-        spans.run("put", () -> write(at, entries.encode(value)));
     }
 
     private void discardCopy(String at) {
@@ -216,6 +213,9 @@ final class MapCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
+        if (inTransaction()) {
+            evict(key); // An earlier put of this transaction must not bring the entry back.
+        }
         return spans.call("evictIfPresent", () -> evict(entries.keyOf(key), ReactiveCallers.isCurrent()));
     }
 
@@ -261,6 +261,9 @@ final class MapCache implements Cache {
 
     @Override
     public boolean invalidate() {
+        if (inTransaction()) {
+            clear();
+        }
         return spans.call("invalidate", () -> {
             clear(ReactiveCallers.isCurrent());
             return false;

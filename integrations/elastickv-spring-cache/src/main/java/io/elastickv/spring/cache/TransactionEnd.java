@@ -1,5 +1,7 @@
 package io.elastickv.spring.cache;
 
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.OverloadedException;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -14,6 +16,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * the cache provider that Spring Boot chooses. That decorator also loses the changes that follow a failed change.
  */
 final class TransactionEnd implements TransactionSynchronization {
+    private static final RareWarning FAILED = new RareWarning("A cache could not be changed after a transaction. The"
+            + " old value is removed when the cluster is available again, unless it is state.");
+
     private final Runnable committed;
     private final Runnable rolledBack;
     private final Runnable unknown;
@@ -21,6 +26,7 @@ final class TransactionEnd implements TransactionSynchronization {
     /** A rollback to one of these savepoints keeps the work that preceded this object. */
     private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
+    private boolean suspended;
     private boolean undone;
     private boolean done;
 
@@ -44,6 +50,11 @@ final class TransactionEnd implements TransactionSynchronization {
     /** Runs an action after a rollback, or if the transaction's outcome is unknown. */
     static void unlessCommitted(Runnable undo) {
         TransactionSynchronizationManager.registerSynchronization(new TransactionEnd(() -> {}, undo, undo));
+    }
+
+    @Override
+    public void suspend() {
+        suspended = true;
     }
 
     @Override
@@ -73,7 +84,16 @@ final class TransactionEnd implements TransactionSynchronization {
     private void finish(Runnable action) {
         if (!done) {
             done = true;
-            (undone ? rolledBack : action).run();
+            try {
+                (undone ? rolledBack : action).run();
+                if (suspended && !undone && action == committed) {
+                    unknown.run(); // An inner transaction may have outdated the value.
+                }
+            } catch (OverloadedException noRoomForState) {
+                throw noRoomForState;
+            } catch (ElastickvException e) {
+                FAILED.log(e); // The database has committed, and no CacheErrorHandler sees this failure.
+            }
         }
     }
 }

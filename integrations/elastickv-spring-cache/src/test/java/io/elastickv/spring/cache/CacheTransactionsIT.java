@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
 import java.time.Duration;
 import java.util.UUID;
@@ -92,12 +93,44 @@ class CacheTransactionsIT {
 
     @Test
     void aFailedChangeDoesNotStopTheFollowingChanges() {
+        ElastickvNode closing = cluster.startClient("closing");
+        try (ElastickvCacheManager other =
+                new ElastickvCacheManager(closing, CacheSettings.defaults().withTransactionAwareness())) {
+            transact(status -> {
+                other.getCache(cache.getName()).put("a", "new");
+                cache.evict("b");
+                closing.close();
+            });
+        }
+        assertThat(get("b")).isNull();
+    }
+
+    @Test
+    void aRejectedValueFailsTheTransactionBeforeItsCommit() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> transact(status -> {
-                    cache.put("a", null);
                     cache.evict("b");
+                    cache.put("a", null);
                 }));
-        assertThat(get("b")).isNull();
+        assertThat(get("b")).isEqualTo("old");
+    }
+
+    @Test
+    void anImmediateEvictionAlsoRemovesAnEarlierPutOfTheTransaction() {
+        transact(status -> {
+            cache.put("a", "outdated");
+            cache.evictIfPresent("a");
+        });
+        assertThat(get("a")).isNull();
+    }
+
+    @Test
+    void aPutThatPrecedesAnInnerTransactionIsNotKept() {
+        transact(status -> {
+            cache.put("a", "outdated");
+            transact(inner -> cache.evict("a")); // The new manager suspends the outer transaction's callbacks.
+        });
+        assertThat(get("a")).isNull();
     }
 
     @Test
