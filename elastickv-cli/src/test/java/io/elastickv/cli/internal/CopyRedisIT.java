@@ -386,7 +386,7 @@ class CopyRedisIT {
         IntStream.range(0, 50).forEach(i -> call(ours, "SET k" + i + " " + "x".repeat(200_000)));
         inRedis("CONFIG SET maxmemory 6mb maxmemory-policy allkeys-random");
         try {
-            assertThat(copyBetween(ourUrl(), redisUrl(), 3, "--threads", "1")).contains("evicted", "maxmemory");
+            assertThat(copyBetween(ourUrl(), redisUrl(), 3, "--threads", "1")).contains("evicted", "more memory");
         } finally {
             inRedis("CONFIG SET maxmemory 0");
         }
