@@ -5,7 +5,7 @@ import static io.elastickv.cli.internal.redis.Link.text;
 
 import java.util.HashMap;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -26,13 +26,13 @@ final class ServerChecks {
     }
 
     /** Checks both servers before anything is written, and returns the databases to copy. */
-    SortedSet<Integer> beforeCopy() {
+    NavigableSet<Integer> beforeCopy() {
         try (Link source = new Link(options.from());
                 Link target = new Link(options.to())) {
             Map<String, String> to = info(target);
             Map<String, String> from = info(source);
             checkTarget(from, to);
-            SortedSet<Integer> databases = databases(from, target);
+            NavigableSet<Integer> databases = databases(from, target);
             warnOfOtherNodes(from);
             if (isElastickv(from)) {
                 warnings.accept("the Redis port of " + options.from() + " shows no queues or ID generators, and shows"
@@ -72,8 +72,8 @@ final class ServerChecks {
         }
     }
 
-    private SortedSet<Integer> databases(Map<String, String> from, Link target) {
-        SortedSet<Integer> databases = new TreeSet<>(options.databases());
+    private NavigableSet<Integer> databases(Map<String, String> from, Link target) {
+        NavigableSet<Integer> databases = new TreeSet<>(options.databases());
         if (databases.isEmpty()) {
             if (from.isEmpty()) {
                 throw new IllegalArgumentException(
