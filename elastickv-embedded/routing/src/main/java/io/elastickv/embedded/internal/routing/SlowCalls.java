@@ -55,7 +55,7 @@ public final class SlowCalls {
     private final Map<WaitCause, Line> lastLines = new EnumMap<>(WaitCause.class);
     private final long createdNanos;
 
-    /** When the first write ended while every shard had a leader, or null if that has not happened yet. */
+    /** When the first write ended while all other shards had a leader, or null if none has yet. */
     private volatile @Nullable Long startedNanos;
 
     private long probeWindow;
@@ -146,9 +146,11 @@ public final class SlowCalls {
     /** Records that a write to the given group has ended, which may end the node's start. */
     void writeEnded(int group) {
         RouteTable table = startedNanos == null ? routes.get() : null;
+        // The write's own shard can answer before its leader has announced itself.
         if (table != null
                 && table.ofShard(group) != null
-                && (table.shards().stream().allMatch(route -> route.leader() != null) || isLongAfterCreation())) {
+                && (table.shards().stream().allMatch(route -> route.id() == group || route.leader() != null)
+                        || isLongAfterCreation())) {
             startedNanos = clock.getAsLong();
         }
     }
