@@ -3,6 +3,9 @@ package io.elastickv.embedded.internal.node.shipping.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
@@ -16,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Checks which states the log keeps, on a clock that counts minutes. */
 final class LogHistoryTest {
@@ -85,8 +89,17 @@ final class LogHistoryTest {
             writeBase(200 << 20);
         }
         assertThat(writer.log().head.history.closed).hasSize(12);
-        writer.expire(now, usual);
+        Logger logger = (Logger) LoggerFactory.getLogger(LogHistory.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            writer.expire(now, usual);
+        } finally {
+            logger.detachAppender(log);
+        }
         assertThat(writer.log().head.history.closed).hasSize(3);
+        assertThat(log.list).singleElement().asString().contains("WARN", "45 minutes", "elastickv.backup.retention");
     }
 
     @Test
