@@ -189,6 +189,14 @@ final class SplitCrashIT {
         splitShard();
         awaitChild();
         awaitSafe(cluster, 0, 1);
+        // A restart loads no checkpoint that has only the state of the split, which the parent's log provides too.
+        long splitAt = node().hosts().get(0).group().status().appliedIndex();
+        Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(20)).until(() -> {
+            load(10);
+            node().storage().checkpoints().require(1);
+            return node().hosts().get(1).group().status().checkpoints().stream()
+                    .anyMatch(checkpoint -> checkpoint.index() > splitAt);
+        });
         load(100);
         cluster.stop(0);
         restart();
