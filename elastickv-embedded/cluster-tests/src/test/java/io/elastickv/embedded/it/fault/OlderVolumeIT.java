@@ -170,7 +170,7 @@ final class OlderVolumeIT {
     }
 
     @Test
-    void aDrainedNodeIsRefusedOnAnyOfItsOldVolumes() throws IOException {
+    void aDrainedNodeIsRefusedOnAnyOfItsOldVolumes() {
         try (LocalCluster cluster = start(4, MeetingPlaceWait.NEVER)) {
             cluster.stop(3);
             copy(cluster.directoryOf(3), root.resolve("snapshot"));
@@ -178,7 +178,14 @@ final class OlderVolumeIT {
             cluster.awaitReady();
             cluster.node(0).admin().drainNode(LocalCluster.nameOf(3), PATIENCE);
             cluster.stop(3);
-            assertThatThrownBy(() -> cluster.restart(3)).hasMessageContaining("drained");
+            Throwable refusal = catchThrowable(() -> cluster.restart(3));
+            if (refusal == null) {
+                // The node has stopped before it learned of its removal, and learns of it from the members.
+                await().atMost(PATIENCE).until(() -> isRefused(cluster.node(3), "was drained before this start"));
+                cluster.stop(3);
+            } else {
+                assertThat(refusal).hasMessageContaining("drained");
+            }
 
             cluster.wipe(3);
             copy(root.resolve("snapshot"), cluster.directoryOf(3));
