@@ -14,8 +14,11 @@ import java.io.InputStream;
 import java.io.Reader;
 import java.io.Writer;
 import java.lang.reflect.Constructor;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -152,8 +155,21 @@ public abstract class ReleasedDataContract {
         }
     }
 
+    /** Keeps the forks of other modules, which may run the same test, from using the same addresses. */
+    private FileChannel subnetLock;
+
     @BeforeEach
     final void unpack() throws IOException {
+        String name = "elastickv-" + System.getProperty("user.name") + "-subnet-" + subnet + ".lock";
+        subnetLock = FileChannel.open(
+                Path.of(System.getProperty("java.io.tmpdir"), name),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE);
+        try {
+            subnetLock.lock();
+        } catch (OverlappingFileLockException expected) {
+            // Another test of this JVM already holds the lock.
+        }
         extract(getClass(), archive, directory);
     }
 
@@ -174,6 +190,14 @@ public abstract class ReleasedDataContract {
     }
 
     @AfterEach
+    final void stopAndUnlock() throws IOException {
+        try {
+            stop();
+        } finally {
+            subnetLock.close();
+        }
+    }
+
     final void stop() {
         nodes.forEach(ElastickvNode::close);
         nodes.clear();
