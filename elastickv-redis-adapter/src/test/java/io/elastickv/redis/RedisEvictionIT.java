@@ -155,9 +155,7 @@ class RedisEvictionIT {
                 assertThat(writer.command(push.toArray(String[]::new))).isEqualTo(":400\r\n");
             }
 
-            // Eviction samples the keys, so it can overlook a single old list.
-            assertThat(writer.command("EXISTS", "list0", "list1", "list2", "list3", "list4"))
-                    .isIn(":0\r\n", ":1\r\n", ":2\r\n");
+            assertThat(writer.command("EXISTS", "list0")).isEqualTo(":0\r\n");
             assertThat(writer.command("EXISTS", "list35", "list36", "list37", "list38", "list39"))
                     .isEqualTo(":5\r\n");
         } finally {
