@@ -80,13 +80,31 @@ final class Connections {
         }
         PoolGrowth.Slot slot = growth.addIfExhaustedOrBelow(1);
         Connection used = null;
+        boolean broken = false;
         try (Connection connection = dataSource.getConnection()) {
             used = connection;
-            return use.apply(connection);
+            try {
+                return use.apply(connection);
+            } catch (Exception e) {
+                broken = !isValid(connection);
+                throw e;
+            }
         } finally {
             if (slot != null) {
                 slot.remove(used);
             }
+            if (broken && used != null) {
+                growth.discard(used);
+            }
+        }
+    }
+
+    /** Returns whether a connection still works after a statement has failed. */
+    static boolean isValid(Connection connection) {
+        try {
+            return connection.isValid(1);
+        } catch (SQLException | RuntimeException expected) {
+            return false; // The statement reports its own failure.
         }
     }
 }

@@ -118,13 +118,15 @@ final class KeptConnection {
 
         @Override
         public void close() {
+            Connection used = Objects.requireNonNull(connection);
             boolean intact = false;
             try {
-                intact = !failed || Objects.requireNonNull(connection).isValid(1);
-            } catch (SQLException | RuntimeException expected) {
-                // The statement reports its own failure.
+                intact = !failed || Connections.isValid(used);
             } finally {
                 giveBack(finish(this, intact));
+            }
+            if (!intact) {
+                growth.discard(used);
             }
         }
     }

@@ -53,7 +53,23 @@ final class PoolGrowth {
         return known == null ? Optional.empty() : known.isExhausted();
     }
 
+    /**
+     * Removes a broken connection that the caller has returned. HikariCP does not recognize every driver's errors, and
+     * does not validate a connection that was used in the last half second. Frequent attempts would therefore receive
+     * the same broken connection for ever.
+     */
+    void discard(Connection returned) {
+        HikariLimits known = limits;
+        if (known != null) {
+            known.evict(returned);
+        }
+    }
+
     private record HikariLimits(HikariDataSource pool) {
+        void evict(Connection returned) {
+            pool.evictConnection(returned);
+        }
+
         Optional<Boolean> isExhausted() {
             return Optional.ofNullable(pool.getHikariPoolMXBean())
                     .map(running -> running.getActiveConnections() >= pool.getMaximumPoolSize());
