@@ -155,7 +155,9 @@ class RedisEvictionIT {
                 assertThat(writer.command(push.toArray(String[]::new))).isEqualTo(":400\r\n");
             }
 
-            assertThat(writer.command("EXISTS", "list0")).isEqualTo(":0\r\n");
+            // The small node is a follower, so all writes can be committed before that node notices its shortage.
+            await().atMost(PATIENCE)
+                    .until(() -> writer.command("EXISTS", "list0").equals(":0\r\n"));
             assertThat(writer.command("EXISTS", "list35", "list36", "list37", "list38", "list39"))
                     .isEqualTo(":5\r\n");
         } finally {
