@@ -23,9 +23,12 @@ final class SoftClearing {
     /** Loading a class from a jar also uses zlib, but only briefly. */
     private static final int TOLERATED_SAMPLES = 2;
 
+    /** On a busy machine, a thread that waits for a processor must not appear in several samples. */
+    private static final long BUSY_PAUSE_NANOS = 50_000_000;
+
     /** The classes whose native methods wait for input and output, and do not block the collector. */
-    private static final Pattern HARMLESS =
-            Pattern.compile("(java\\.(lang|io|net)|sun\\.(nio|management)|jdk|org\\.rocksdb|.*netty)\\..*");
+    private static final Pattern HARMLESS = Pattern.compile(
+            "(java\\.(lang|io|net)|sun\\.nio|(com\\.)?sun\\.management|jdk|org\\.rocksdb|.*netty)\\..*");
 
     /** The arrays are large, so that this thread runs out of room while the application's objects still fit. */
     private static final int ARRAY_BYTES = (int) Math.min(HeapBudget.HEAP_BYTES / 128, 1 << 30) - 64;
@@ -46,7 +49,7 @@ final class SoftClearing {
                 && (arrays.isEmpty() || !arrays.get(0).refersTo(null))) {
             if (pausing && isNativeCodeBusy()) {
                 busySamples++;
-                LockSupport.parkNanos(SAMPLE_NANOS);
+                LockSupport.parkNanos(BUSY_PAUSE_NANOS);
             } else if (samplesLeft > 0) {
                 samplesLeft--;
                 LockSupport.parkNanos(SAMPLE_NANOS);
