@@ -76,6 +76,17 @@ final class CutTimes {
         return hasPassed() && cuts.get(cuts.size() - 1).millis - lateSinceMillis >= LONGEST_ERROR_MILLIS;
     }
 
+    /** Returns how far the clock may have been behind at the first cut. A jump forward would have left a pause. */
+    long longestPauseMillis() {
+        long longest = isSettled() || cuts.isEmpty()
+                ? 0
+                : Math.min(LONGEST_ERROR_MILLIS, nowMillis - cuts.get(cuts.size() - 1).millis);
+        for (int i = 1; i < cuts.size(); i++) {
+            longest = Math.max(longest, cuts.get(i).millis - cuts.get(i - 1).millis);
+        }
+        return longest;
+    }
+
     /** Returns the last cut that is not later than the wanted time. */
     Optional<Cut> find() {
         Deque<Cut> trusted = new ArrayDeque<>();
@@ -123,6 +134,12 @@ final class CutTimes {
             return (gapBefore == Long.MAX_VALUE && isShorter) || gapAfter < step - PRECISION_MILLIS;
         }
         boolean jumpsForwardAfterwards = end < cuts.size() && cuts.get(end).followsJump;
+        if (!jumpsForwardAfterwards
+                && !firstAhead.followsJump
+                && end < cuts.size()
+                && cuts.get(end).millis - lastBehind >= step - PRECISION_MILLIS) {
+            return isShorter; // The clock has jumped forward during a restart, which the log does not record.
+        }
         return !jumpsForwardAfterwards || (firstAhead.followsJump && isShorter);
     }
 

@@ -33,7 +33,27 @@ final class MomentSearch implements LogItems.Visitor {
 
     /** Returns nothing if the log does not cover the time. Blocks. */
     Optional<Moment> run() throws IOException {
-        readFrom(firstCandidate());
+        int first = firstCandidate();
+        readFrom(first, first);
+        // The period may have begun after the wanted time, while the clock was behind. Only earlier cuts show that.
+        long certainMillis = wantedMillis - times.longestPauseMillis();
+        int earlier = Math.min(first, periods.size() - 1);
+        while (earlier > 0 && periods.get(earlier).first().millis() > certainMillis) {
+            earlier--;
+        }
+        if (earlier >= 0 && earlier < first) {
+            MomentSearch longer = new MomentSearch(log, wantedMillis, readers);
+            try {
+                longer.readFrom(earlier, first);
+                return longer.found();
+            } catch (DamagedLogException expected) {
+                // Damage in an earlier period must not prevent the export.
+            }
+        }
+        return found();
+    }
+
+    private Optional<Moment> found() {
         return times.find()
                 .flatMap(cut -> Optional.of(periods.get(cut.period()))
                         .filter(found -> found.continued()
@@ -53,7 +73,8 @@ final class MomentSearch implements LogItems.Visitor {
                 .orElse(open.isEmpty() ? periods.size() : open.get(0));
     }
 
-    private void readFrom(int first) throws IOException {
+    /** Reads the periods from {@code first} on. Fails if the period {@code needed} or an earlier one is damaged. */
+    private void readFrom(int first, int needed) throws IOException {
         Downloads downloads = new Downloads(log.place, Environment.SYSTEM, Downloads.BRIEF, () -> true);
         try {
             for (period = first; period < periods.size() && !times.isSettled(); period++) {
@@ -67,7 +88,7 @@ final class MomentSearch implements LogItems.Visitor {
             }
         } catch (DamagedLogException e) {
             // The wanted state does not need a part that follows its time.
-            if (period == first && !times.hasPassed()) {
+            if (period <= needed && !times.hasPassed()) {
                 throw e;
             }
         }

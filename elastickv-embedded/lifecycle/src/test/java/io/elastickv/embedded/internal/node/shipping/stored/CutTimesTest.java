@@ -26,6 +26,8 @@ final class CutTimesTest {
         "a time just before the clock fell behind, 700 719 720 121 123 730, 719, 9000, 1",
         "a time after the clock fell behind, 700 710 720 121 123 730, 725, 9000, 4",
         "behind after a pause, 0 20 21 j13 14 15 j23, 19, 9000, 0",
+        "behind until a restart, 700 710 720 j120 122 730, 715, 9000, 1",
+        "ahead from the start before a pause, 600 602 j3 10 20 900, 15, 9000, 3",
         "behind until the last write, 700 710 720 121, 715, 9000, 1"
     })
     void theLastCutBeforeTheTimeIsFound(String name, String seconds, long wanted, long now, long expected) {

@@ -330,6 +330,31 @@ final class LogExportTest {
         checkExport(place, beforeMistake);
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, true", "true, true", "true, false"})
+    void aClockThatWasBrieflyBehindAddsNoLaterWrite(boolean recordsStep, boolean recordsReturn) throws IOException {
+        writer.keepHistory();
+        retention = new Retention(1, 1, 6_000_000, true);
+        Instant beforeMistake = Instant.ofEpochMilli(millis + 2_000);
+        millis += 5_000;
+        ship(0, write(LEFT, "the mistake"));
+        millis -= 600_000;
+        if (recordsStep) {
+            writer.commitClockJump(millis + 600_000, millis);
+        }
+        ship(0, write(LEFT, "while behind"));
+        base = writer.beginBase(0);
+        storeSnapshotOf(0);
+        publishWithSnapshotOf(1);
+        if (recordsReturn) {
+            writer.commitClockJump(millis, millis + 603_000);
+        }
+        millis += 603_000;
+        ship(0, write(LEFT, "after the correction"));
+
+        checkExport(place, beforeMistake);
+    }
+
     @Test
     void aLostTailRecordFailsTheExportUnlessAnEarlierTimeIsGiven() throws IOException {
         Instant before = Instant.ofEpochMilli(millis);
