@@ -359,6 +359,23 @@ class CopyRedisIT {
         assertThat(reads.stream().map(read -> call(ours, read).hashCode())).isEqualTo(before);
     }
 
+    @Test
+    void smallElementsBeforeLargeOnesFitIntoASmallHeap() throws Exception {
+        call(ours, "RPUSH mixed" + " x".repeat(16));
+        for (int i = 0; i < 70; i++) {
+            call(ours, "RPUSH mixed " + String.valueOf(i % 10).repeat(2 << 20));
+        }
+        call(ours, "HSET hash a 1 b " + "b".repeat(2 << 20) + " c 3");
+
+        assertThat(SmallHeapTool.run("copy-redis", "--from", ourUrl(), "--to", redisUrl()))
+                .contains("2 copied");
+        call(ours, "FLUSHALL");
+        assertThat(SmallHeapTool.run("copy-redis", "--from", redisUrl(), "--to", ourUrl()))
+                .contains("2 copied");
+
+        assertSameReplies("LLEN mixed", "LINDEX mixed 15", "LINDEX mixed 85", "HGET hash b", "HLEN hash");
+    }
+
     /** Creates eight keys, whose collections grow by 1,300 elements in each round. Returns commands that read them. */
     private static List<String> fillWithEveryType(Connection server, int rounds) {
         List<String> reads = new ArrayList<>(List.of("DBSIZE", "GET text\u00ff", "PEXPIRETIME text\u00ff", "GET bits"));

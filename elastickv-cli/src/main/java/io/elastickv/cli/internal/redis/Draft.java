@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.LongFunction;
 
 /**
  * A temporary key in the target, in which a collection is assembled before the collection gets its real name. Clients
@@ -41,6 +42,7 @@ final class Draft {
     private long totalBytes;
     private long totalElements;
     private boolean stored;
+    private long maxCount = MAX_PIECE_ELEMENTS;
 
     /** @param estimatedBytes the approximate size of the collection, or 0 if the size is unknown */
     Draft(Link target, byte[] key, long estimatedBytes) {
@@ -54,8 +56,28 @@ final class Draft {
         return name;
     }
 
-    /** Returns how many elements to read next, so that a reply has about the size of a piece. */
-    long nextCount() {
+    /**
+     * Reads the next page with a function that receives the number of elements to request. Elastickv refuses a reply
+     * that is too large, so the function may be called again with a smaller number.
+     */
+    <T> T nextPage(LongFunction<T> read) {
+        while (true) {
+            long count = Math.min(maxCount, nextCount());
+            try {
+                T result = read.apply(count);
+                maxCount = Math.min(MAX_PIECE_ELEMENTS, 2 * maxCount);
+                return result;
+            } catch (KeyException e) {
+                if (count == 1 || !String.valueOf(e.getMessage()).contains("request fewer")) {
+                    throw e;
+                }
+                maxCount = Math.max(1, count / 8);
+            }
+        }
+    }
+
+    /** Returns how many elements to read next, so that a reply usually has the size of a piece. */
+    private long nextCount() {
         return totalElements == 0
                 ? firstCount
                 : Math.max(1, Math.min(MAX_PIECE_ELEMENTS, MAX_PIECE_BYTES / (1 + totalBytes / totalElements)));
@@ -68,12 +90,21 @@ final class Draft {
             pending.add(new ArrayList<>(List.of(command, name)));
         }
         pending.get(pending.size() - 1).addAll(List.of(element));
+        flushIfLarge();
     }
 
     /** Adds a complete command. */
     void addCommand(List<Object> command) {
         makeRoom(command);
         pending.add(command);
+        flushIfLarge();
+    }
+
+    /** A large element must not stay on the heap after its reader has released the memory budget. */
+    private void flushIfLarge() {
+        if (pendingBytes > MAX_PIECE_BYTES) {
+            flush();
+        }
     }
 
     private void makeRoom(List<Object> words) {

@@ -1,6 +1,5 @@
 package io.elastickv.cli.internal.redis;
 
-import static io.elastickv.cli.internal.redis.Link.list;
 import static io.elastickv.cli.internal.redis.Link.number;
 import static io.elastickv.cli.internal.redis.Link.text;
 
@@ -63,7 +62,7 @@ final class KeyCopier {
         }
         Object usage = source.callIfPossible("MEMORY", "USAGE", key);
         long bytes = usage == null ? 0 : number(usage);
-        return memory.spend(bytes, () -> copyCollection(type, key, new Draft(target, key, bytes)));
+        return copyCollection(type, key, new Draft(target, key, bytes));
     }
 
     private Outcome copyCollection(String type, byte[] key, Draft draft) {
@@ -117,7 +116,7 @@ final class KeyCopier {
             case "set" -> scan("SSCAN", key, draft, items -> items.forEach(member -> draft.addElement("SADD", member)));
             case "zset" -> scan("ZSCAN", key, draft, items -> addScoredMembers(items, draft));
             case "list" -> copyList(key, draft);
-            case "stream" -> new StreamCopier(source, key, draft).copy();
+            case "stream" -> new StreamCopier(source, key, draft, memory).copy();
             default ->
                 throw new KeyException("the type " + type + " belongs to a Redis module, or is newer than Redis 7");
         }
@@ -133,9 +132,9 @@ final class KeyCopier {
     private void scan(String command, byte[] key, Draft draft, Consumer<List<Object>> action) {
         String cursor = "0";
         do {
-            List<Object> reply = list(source.call(command, key, cursor, "COUNT", draft.nextCount()));
-            cursor = text(reply.get(0));
-            action.accept(list(reply.get(1)));
+            PageReader page = new PageReader(memory, command.equals("SSCAN") ? 1 : 2, action);
+            String from = cursor;
+            cursor = draft.nextPage(count -> source.readPage(page, true, command, key, from, "COUNT", count));
         } while (!cursor.equals("0"));
     }
 
@@ -143,9 +142,14 @@ final class KeyCopier {
         // The length is read once, so that the copy ends even if a client keeps appending.
         long length = number(source.call("LLEN", key));
         for (long from = 0; from < length; ) {
-            long end = Math.min(length, from + draft.nextCount());
-            list(source.call("LRANGE", key, from, end - 1)).forEach(element -> draft.addElement("RPUSH", element));
-            from = end;
+            long start = from;
+            PageReader page =
+                    new PageReader(memory, 1, items -> items.forEach(item -> draft.addElement("RPUSH", item)));
+            from = draft.nextPage(count -> {
+                long end = Math.min(length, start + count);
+                source.readPage(page, false, "LRANGE", key, start, end - 1);
+                return end;
+            });
         }
     }
 }

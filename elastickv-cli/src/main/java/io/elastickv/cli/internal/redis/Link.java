@@ -7,11 +7,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
+import redis.clients.jedis.util.RedisInputStream;
 
 /**
  * A connection to a Redis server. A command is a list of words, each of which is a byte array or is sent as its
@@ -27,12 +29,16 @@ final class Link implements AutoCloseable {
             List.of("cluster version", "outcome unknown", "unknown command", "max number of clients");
 
     private final Endpoint endpoint;
-    private final Connection connection;
+    private final PagingConnection connection;
+    /** Runs the commands that are needed while a page is still arriving on this link. */
+    private @Nullable Link spare;
+
+    private List<Object> selection = List.of();
 
     Link(Endpoint endpoint) {
         this.endpoint = endpoint;
         try {
-            connection = new Connection(endpoint.address, endpoint.config);
+            connection = new PagingConnection(endpoint);
         } catch (JedisException e) {
             throw failed(e);
         }
@@ -41,7 +47,43 @@ final class Link implements AutoCloseable {
     /** Runs a command whose reply may be null. */
     @Nullable
     Object call(Object... words) {
+        if (words[0].equals("SELECT")) {
+            selection = List.of(words);
+            closeSpare();
+        }
         return callAll(List.of(List.of(words))).get(0);
+    }
+
+    /** Runs a scan or a range command, and returns the scan's cursor. The page's action may run optional commands. */
+    String readPage(PageReader page, boolean scan, Object... words) {
+        send(List.of(words));
+        Object reply;
+        connection.reader = in -> page.read(in, scan);
+        try {
+            reply = guarded(() -> connection.getMany(1)).get(0);
+        } finally {
+            connection.reader = null;
+        }
+        String cursor = text(checked(reply));
+        page.finish();
+        return cursor;
+    }
+
+    private Link spare() {
+        if (spare == null) {
+            spare = new Link(endpoint);
+            if (!selection.isEmpty()) {
+                spare.call(selection.toArray());
+            }
+        }
+        return spare;
+    }
+
+    private void closeSpare() {
+        if (spare != null) {
+            spare.close();
+            spare = null;
+        }
     }
 
     /** Runs a command that the copy can do without. Returns null if the server refuses the command. */
@@ -57,6 +99,9 @@ final class Link implements AutoCloseable {
     }
 
     private @Nullable Object callUnless(String toleratedErrors, Object... words) {
+        if (connection.reader != null) {
+            return spare().callUnless(toleratedErrors, words);
+        }
         send(List.of(words));
         Object reply = guarded(() -> connection.getMany(1)).get(0);
         return reply instanceof JedisDataException error
@@ -153,10 +198,25 @@ final class Link implements AutoCloseable {
 
     @Override
     public void close() {
+        closeSpare();
         try {
             connection.close();
         } catch (JedisException e) {
             // A broken connection cannot be flushed, but its socket is closed anyway.
+        }
+    }
+
+    /** A connection whose next reply can be read by the caller instead of Jedis. */
+    private static final class PagingConnection extends Connection {
+        private @Nullable Function<RedisInputStream, Object> reader;
+
+        PagingConnection(Endpoint endpoint) {
+            super(endpoint.address, endpoint.config);
+        }
+
+        @Override
+        protected Object protocolRead(RedisInputStream in) {
+            return reader == null ? super.protocolRead(in) : reader.apply(in);
         }
     }
 }

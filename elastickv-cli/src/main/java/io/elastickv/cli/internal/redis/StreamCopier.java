@@ -19,8 +19,12 @@ final class StreamCopier {
     private final Link source;
     private final byte[] key;
     private final Draft draft;
+    private final MemoryBudget memory;
+    private @Nullable String nextId = "-";
+    private long count;
 
-    StreamCopier(Link source, byte[] key, Draft draft) {
+    StreamCopier(Link source, byte[] key, Draft draft, MemoryBudget memory) {
+        this.memory = memory;
         this.source = source;
         this.key = key;
         this.draft = draft;
@@ -35,7 +39,7 @@ final class StreamCopier {
         draft.addCommand(List.of("XGROUP", "CREATE", draft.name(), "new", "0", "MKSTREAM"));
         draft.addCommand(List.of("XGROUP", "DESTROY", draft.name(), "new"));
         groups.forEach(group -> copyGroup(nameOf(group)));
-        Map<String, Object> stream = map(source.call("XINFO", "STREAM", key));
+        Map<String, Object> stream = memory.spend(Long.MAX_VALUE, this::readCounters);
         if (number(stream.getOrDefault("iids-tracked", 0L)) > 0) {
             throw new KeyException("the stream remembers the IDs of idempotent producers, which cannot be copied;"
                     + " stop the producers, and repeat the command after the stream's idmp-duration");
@@ -56,21 +60,35 @@ final class StreamCopier {
 
     /** Copies the entries up to an ID, and returns their number. */
     private long copyEntries(String lastId) {
-        long count = 0;
-        for (String from = "-"; from != null; ) {
+        while (nextId != null) {
             // The draft's average also covers the small commands for the groups, so it may underestimate the entries.
-            long limit = Math.min(count + 1, draft.nextCount());
-            List<Object> entries = list(source.call("XRANGE", key, from, lastId, "COUNT", limit));
-            for (Object entry : entries) {
-                List<Object> add = new ArrayList<>(
-                        List.of("XADD", draft.name(), list(entry).get(0)));
-                add.addAll(list(list(entry).get(1)));
-                draft.addCommand(add);
-            }
-            count += entries.size();
-            from = idAfter(entries);
+            long limit = count + 1;
+            String from = nextId;
+            nextId = null;
+            PageReader page = new PageReader(memory, 1, this::addEntries);
+            draft.nextPage(
+                    size -> source.readPage(page, false, "XRANGE", key, from, lastId, "COUNT", Math.min(size, limit)));
         }
         return count;
+    }
+
+    private void addEntries(List<Object> entries) {
+        for (Object entry : entries) {
+            List<Object> add =
+                    new ArrayList<>(List.of("XADD", draft.name(), list(entry).get(0)));
+            add.addAll(list(list(entry).get(1)));
+            draft.addCommand(add);
+        }
+        count += entries.size();
+        nextId = idAfter(entries);
+    }
+
+    /** Returns the stream's counters without its first and last entry, which may be large. */
+    private Map<String, Object> readCounters() {
+        Map<String, Object> stream = map(source.call("XINFO", "STREAM", key));
+        stream.remove("first-entry");
+        stream.remove("last-entry");
+        return stream;
     }
 
     /**
