@@ -139,7 +139,8 @@ final class JsonLinesCommands {
                             session().node().asyncStore(),
                             overExisting,
                             within,
-                            soFar -> lines.report("importing", soFar.describe()))
+                            soFar -> lines.report("importing", soFar.describe()),
+                            notice -> lines.report("waiting", notice))
                     .run(source);
             if (totals.imported() + totals.existing() + totals.expired() == 0) {
                 output().warning(file + " has no entries");

@@ -16,7 +16,6 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.io.ByteArrayOutputStream;
-import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStreamWriter;
@@ -35,8 +34,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries that {@link EntryWriter} writes. Jackson recognizes the Unicode encodings, byte order marks and all
- * line breaks. The reader refuses whatever it does not understand, because a misspelled field could otherwise make an
+ * Reads the entries that {@link EntryWriter} writes. All Unicode encodings, byte order marks and line breaks are
+ * accepted. The reader refuses whatever it does not understand, because a misspelled field could otherwise make an
  * entry permanent or put it outside its map. Not thread-safe.
  */
 final class EntryReader {
@@ -66,11 +65,7 @@ final class EntryReader {
 
     /** Creates a reader. The caller must close the stream. */
     EntryReader(InputStream in) throws IOException {
-        try {
-            json = JSON.createParser(in);
-        } catch (CharConversionException e) {
-            throw invalid(NOT_UNICODE);
-        }
+        json = JSON.createParser(new StrictReader(in));
     }
 
     /** Returns the number of the line on which the last entry began. */
@@ -100,16 +95,14 @@ final class EntryReader {
             throw invalid(TOO_LARGE);
         } catch (JsonEOFException e) {
             throw invalid("the file ends inside this entry, so it may be truncated");
-        } catch (CharacterCodingException | CharConversionException e) {
+        } catch (CharacterCodingException e) {
+            line = json.currentLocation().getLineNr();
             throw invalid(NOT_UNICODE);
         } catch (JsonProcessingException e) {
             if (json.getParsingContext().inRoot()) {
                 line = json.currentLocation().getLineNr();
             }
-            throw invalid(
-                    String.valueOf(e.getOriginalMessage()).contains("Invalid UTF-8")
-                            ? NOT_UNICODE
-                            : "the entry is not valid JSON; check its quotes, commas and braces");
+            throw invalid("the entry is not valid JSON; check its quotes, commas and braces");
         }
     }
 

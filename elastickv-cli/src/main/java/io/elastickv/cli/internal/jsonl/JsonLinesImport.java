@@ -20,6 +20,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /** Writes the entries of a file to the cluster, with a bounded number of writes in flight. Not thread-safe. */
@@ -27,6 +29,8 @@ public final class JsonLinesImport {
 
     private static final int MAX_WRITES = 1_024;
     private static final long MAX_BYTES = 4 << 20;
+    private static final long FIRST_NOTICE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long NOTICE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     /** The numbers of entries that were written, that the cluster already had, and whose expiry had passed. */
     public record Totals(long imported, long existing, long expired) {
@@ -43,6 +47,7 @@ public final class JsonLinesImport {
     private final boolean replace;
     private final long deadlineNanos;
     private final Consumer<Totals> progress;
+    private final Consumer<String> waiting;
     /** The writes in flight by their keys, oldest first. */
     private final Map<Bytes, Write> writes = new LinkedHashMap<>();
 
@@ -55,12 +60,19 @@ public final class JsonLinesImport {
      * Creates an import, whose time limit starts now.
      *
      * @param replace whether to overwrite the keys that the cluster already has
+     * @param waiting receives a notice repeatedly while the cluster does not accept a write
      */
-    public JsonLinesImport(AsyncKeyValueStore store, boolean replace, Duration limit, Consumer<Totals> progress) {
+    public JsonLinesImport(
+            AsyncKeyValueStore store,
+            boolean replace,
+            Duration limit,
+            Consumer<Totals> progress,
+            Consumer<String> waiting) {
         this.store = store;
         this.replace = replace;
         this.deadlineNanos = System.nanoTime() + limit.toNanos();
         this.progress = progress;
+        this.waiting = waiting;
     }
 
     /**
@@ -140,17 +152,32 @@ public final class JsonLinesImport {
     }
 
     private WriteResult await(Write write) throws InterruptedException {
-        for (CompletableFuture<WriteResult> attempt = write.result; ; attempt = send(write.entry)) {
+        long noticeNanos = System.nanoTime() + FIRST_NOTICE_NANOS;
+        for (CompletableFuture<WriteResult> attempt = write.result; ; ) {
+            if (System.nanoTime() - noticeNanos >= 0) {
+                noticeNanos = System.nanoTime() + NOTICE_INTERVAL_NANOS;
+                waiting.accept(waitingFor(write));
+            }
             try {
-                return attempt.get();
+                return attempt.get(noticeNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                // The write is still in flight, and the next notice is due.
             } catch (ExecutionException e) {
                 Throwable cause = e.getCause() == null ? e : e.getCause();
                 if (!(cause instanceof OverloadedException overloaded) || FullNode.isRefusal(cause)) {
                     throw stopped(write, cause);
                 }
                 Thread.sleep(Math.max(1, overloaded.retryAfter().toMillis()));
+                attempt = send(write.entry);
             }
         }
+    }
+
+    private String waitingFor(Write write) {
+        long leftSeconds = Math.max(0, TimeUnit.NANOSECONDS.toSeconds(deadlineNanos - System.nanoTime()));
+        return "the cluster has not yet accepted line " + write.line + " (" + totals().describe() + "). The import"
+                + " waits up to " + leftSeconds + " s more (--within). Check the cluster with the command status."
+                + " You can also stop the import, and repeat the command later.";
     }
 
     private RuntimeException stopped(Write write, Throwable cause) {

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -106,6 +107,32 @@ class EntryFormatTest {
             """)
     void namesTheLineAndTheMistakeButNotTheValue(String line, String message) {
         assertRefused((LINES + line).getBytes(UTF_8), "line 4: " + message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UTF-8, c0af",
+        "UTF-8, e080af",
+        "UTF-8, eda0bdedb880",
+        "UTF-8, f4908080",
+        "UTF-8, e282",
+        "UTF-16LE, 00d8",
+        "UTF-16BE, dc00",
+        "UTF-32BE, 00110000"
+    })
+    void refusesMalformedUnicodeWithItsLine(String encoding, String malformed) throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        file.write((LINES.repeat(100) + "{\"key\":\"k\",\"value\":\"secret").getBytes(encoding));
+        file.write(HexFormat.of().parseHex(malformed));
+        file.write(("ab\"}\n" + LINES).getBytes(encoding));
+        assertRefused(file.toByteArray(), "line 301: the text is not valid Unicode");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\\ud800", "\\udc00", "\\ud800x"})
+    void refusesALoneSurrogateInALargeValue(String escape) {
+        String line = "{\"key\":\"k\",\"value\":\"" + "x".repeat(20_000) + escape + "\"}";
+        assertRefused((LINES + line).getBytes(UTF_8), "line 4: the text is not valid Unicode");
     }
 
     @Test
