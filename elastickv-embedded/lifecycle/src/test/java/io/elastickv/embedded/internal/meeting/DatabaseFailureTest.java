@@ -46,6 +46,13 @@ class DatabaseFailureTest {
     }
 
     @Test
+    void aPoolWithoutAnyConnectionIsNotCalledExhausted() {
+        SQLException timeout = new SQLTransientConnectionException("HikariPool-1 - Connection is not available,"
+                + " request timed out after 30000ms (total=0, active=0, idle=0, waiting=0)");
+        assertThat(DatabaseFailure.of(timeout)).contains(DatabaseFailure.POOL_CANNOT_CONNECT);
+    }
+
+    @Test
     void anUnknownFailureGetsNoAdviceEvenIfItsCausesFormACycle() {
         SQLException first = new SQLException("unusual");
         first.initCause(new SQLException("wrapped", first));
