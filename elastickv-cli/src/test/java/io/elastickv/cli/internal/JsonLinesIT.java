@@ -1,6 +1,5 @@
 package io.elastickv.cli.internal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,9 +14,7 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.shared.NodeInternals;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +32,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 @Tag("ci")
 @Timeout(300)
@@ -43,13 +39,11 @@ class JsonLinesIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Instant LATER = Instant.parse("2100-01-01T00:00:00.123Z");
-    private static final ByteArrayOutputStream PRINTED = new ByteArrayOutputStream();
 
     private static LocalCluster cluster;
     private static ElastickvNode node;
     private static DistributedMap<String, String> users;
-    private static ToolSession session;
-    private static CommandLine commands;
+    private static InProcessTool tool;
 
     @TempDir
     private Path directory;
@@ -66,21 +60,13 @@ class JsonLinesIT {
         node = cluster.node(0);
         await().atMost(PATIENCE).until(NodeInternals.of(node)::supportsCollections);
         users = node.map("users", Codecs.utf8(), Codecs.utf8());
-        ToolSession.Settings settings = new ToolSession.Settings(
-                cluster.seeds(),
-                PATIENCE,
-                "127.0.0.1",
-                new SecurityOptions(),
-                EngineOptions.Choice.of(Engine.BUILT_IN));
-        PrintStream out = new PrintStream(PRINTED, true, UTF_8);
-        session = new ToolSession(() -> settings, out, out);
-        commands = ClientCommands.commandLine(new Client(), session);
+        tool = new InProcessTool(cluster.seeds(), PATIENCE);
     }
 
     @AfterAll
     static void stop() {
         try (LocalCluster closedLast = cluster;
-                ToolSession closedFirst = session) {
+                InProcessTool closedFirst = tool) {
             // The try-with-resources statement closes all resources that were started.
         }
     }
@@ -91,25 +77,19 @@ class JsonLinesIT {
         file = directory.resolve("entries.jsonl");
     }
 
-    private static String run(int expectedCode, Object... arguments) {
-        PRINTED.reset();
-        String[] words = List.of(arguments).stream().map(Object::toString).toArray(String[]::new);
-        assertThat(commands.execute(words)).as("%s", PRINTED).isEqualTo(expectedCode);
-        return PRINTED.toString(UTF_8);
-    }
-
     @Test
     void keysAndMapEntriesReturnWithTheirExpiry() throws IOException {
         users.withExpiry(Expiry.at(LATER)).put("zoë", "Köln");
         putEntries(0, 2_000);
 
-        assertThat(run(0, "export-jsonl", file)).contains("2001 exported, 0 skipped");
+        assertThat(tool.run(0, "export-jsonl", file)).contains("2001 exported, 0 skipped");
         assertThat(directory.toFile().list()).containsExactly("entries.jsonl");
         assertThat(Files.readAllLines(file))
                 .contains("{\"map\":\"users\",\"key\":\"zoë\",\"value\":\"Köln\",\"expiresAt\":\"" + LATER + "\"}");
-        assertThat(run(2, "export-jsonl", file)).contains("exists already");
+        tool.run(2, "export-jsonl", file);
+        assertThat(tool.errors()).contains("exists already");
         node.store().clear();
-        assertThat(run(0, "import-jsonl", file)).contains("2001 imported, 0 already existed, 0 had expired");
+        assertThat(tool.run(0, "import-jsonl", file)).contains("2001 imported, 0 already existed, 0 had expired");
 
         assertThat(users.getVersioned("zoë").orElseThrow().expiresAt()).contains(LATER);
         assertEntries(0, 2_000);
@@ -123,9 +103,9 @@ class JsonLinesIT {
         node.idGenerator("orders").nextId();
 
         try (EphemeralEntry entry = node.coordination().putEphemeral(Bytes.utf8("online"), Bytes.empty())) {
-            assertThat(run(3, "export-jsonl", file))
-                    .contains(
-                            "1 exported", "collections and paged bitmaps: 1", "records of queues", "ID generators: 1");
+            assertThat(tool.run(3, "export-jsonl", file)).contains("1 exported");
+            assertThat(tool.errors())
+                    .contains("collections and paged bitmaps: 1", "records of queues", "ID generators: 1");
         }
 
         assertThat(Files.readAllLines(file)).singleElement().asString().contains("Oslo");
@@ -140,7 +120,8 @@ class JsonLinesIT {
         node.backups().exportTo(backup, PATIENCE);
         users.clear();
 
-        assertThat(run(0, "export-jsonl", file, "--from-backup", backup, "--map", "users", "--map", "usres", "--json"))
+        assertThat(tool.run(
+                        0, "export-jsonl", file, "--from-backup", backup, "--map", "users", "--map", "usres", "--json"))
                 .contains("{\"exported\":1,\"skipped\":{},\"emptyMaps\":[\"usres\"]}");
 
         assertThat(Files.readAllLines(file)).singleElement().asString().contains("Oslo");
@@ -156,9 +137,9 @@ class JsonLinesIT {
                 {"map":"users","key":"eve","value":"gone","expiresAt":"1970-01-01T00:00:00Z"}
                 """);
 
-        assertThat(run(0, "import-jsonl", file)).contains("1 imported, 2 already existed, 1 had expired");
+        assertThat(tool.run(0, "import-jsonl", file)).contains("1 imported, 2 already existed, 1 had expired");
         assertThat(users.snapshot()).isEqualTo(Map.of("ann", "old", "bob", "first"));
-        assertThat(run(0, "import-jsonl", file, "--over-existing")).contains("3 imported");
+        assertThat(tool.run(0, "import-jsonl", file, "--over-existing")).contains("3 imported");
         assertThat(users.snapshot()).isEqualTo(Map.of("ann", "new", "bob", "second"));
     }
 
@@ -166,7 +147,8 @@ class JsonLinesIT {
     void anInvalidLinePreventsAllWrites() throws IOException {
         Files.writeString(file, "{\"key\":\"a\",\"value\":\"b\"}\n{\"key\":\"c\"}\n");
 
-        assertThat(run(2, "import-jsonl", file)).contains("line 2", "Nothing was imported");
+        tool.run(2, "import-jsonl", file);
+        assertThat(tool.errors()).contains("line 2", "Nothing was imported");
 
         assertThat(node.store().size()).isZero();
     }

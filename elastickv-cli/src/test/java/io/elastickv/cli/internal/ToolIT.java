@@ -19,10 +19,8 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.LocalCluster;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -44,7 +42,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /**
  * Tests the command-line tool against one cluster, in two ways. The JSON output is tested with a copy of the executable
@@ -54,8 +51,6 @@ import picocli.CommandLine;
 class ToolIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final ByteArrayOutputStream OUT = new ByteArrayOutputStream();
-    private static final ByteArrayOutputStream ERR = new ByteArrayOutputStream();
 
     @TempDir
     private static Path directory;
@@ -63,8 +58,7 @@ class ToolIT {
     private static LocalCluster cluster;
     private static ElastickvNode node;
     private static JarConsole jar;
-    private static ToolSession session;
-    private static CommandLine commands;
+    private static InProcessTool tool;
 
     @BeforeAll
     static void start() throws IOException {
@@ -76,32 +70,17 @@ class ToolIT {
         cluster.awaitReady(PATIENCE);
         node = cluster.node(0);
         node.admin().setAutomation(Automation.OFF, PATIENCE);
-        ToolSession.Settings settings = new ToolSession.Settings(
-                cluster.seeds(),
-                PATIENCE,
-                "127.0.0.1",
-                new SecurityOptions(),
-                EngineOptions.Choice.of(Engine.BUILT_IN));
-        session = new ToolSession(() -> settings, new PrintStream(OUT, true, UTF_8), new PrintStream(ERR, true, UTF_8));
-        commands = ClientCommands.commandLine(new Client(), session);
+        tool = new InProcessTool(cluster.seeds(), PATIENCE);
     }
 
     @AfterAll
     static void stop() throws Exception {
         try (LocalCluster closedLast = cluster;
                 JarConsole closedSecond = jar;
-                ToolSession closedFirst = session) {
+                InProcessTool closedFirst = tool) {
             // The try-with-resources statement closes all resources that were started, even if closing one resource
             // fails.
         }
-    }
-
-    /** Runs a command in this process and returns its standard output. */
-    private static String run(int expectedCode, String... arguments) {
-        OUT.reset();
-        ERR.reset();
-        assertThat(commands.execute(arguments)).as("%s%s", OUT, ERR).isEqualTo(expectedCode);
-        return OUT.toString(UTF_8);
     }
 
     @Test
@@ -123,7 +102,7 @@ class ToolIT {
         JsonNode holder = jar.run("locks --prefix report").at("/locks/0/holders/0");
         assertThat(holder.get("node").asText()).isEqualTo(cluster.node(1).name());
         assertThat(holder.at("/fence/token").asLong()).isEqualTo(held.fence().token());
-        assertThat(run(ExitCode.OK, "locks"))
+        assertThat(tool.run(ExitCode.OK, "locks"))
                 .containsPattern("report +" + cluster.node(1).name() + " +all +"
                         + held.fence().token() + " +1");
         assertThat(jar.run("locks --prefix other").get("locks")).isEmpty();
@@ -146,7 +125,7 @@ class ToolIT {
             JsonNode shards = jar.run("hot").get("shards");
             assertThat(shards.at("/0/shard").asInt(-1)).isEqualTo(shard);
             assertThat(shards.at("/0/readsPerSecond").asDouble()).isPositive();
-            assertThat(run(ExitCode.OK, "hot", "--limit=1").lines())
+            assertThat(tool.run(ExitCode.OK, "hot", "--limit=1").lines())
                     .hasSize(2)
                     .last()
                     .asString()
@@ -197,8 +176,8 @@ class ToolIT {
         var queue = node.queue("jobs\u001b", Codecs.utf8());
         queue.enqueue("now");
         queue.enqueue("later", Duration.ofHours(1));
-        assertThat(run(ExitCode.OK, "collections")).containsPattern("queue +jobs\\\\x1b +2 +1 +1 +0 +0");
-        assertThat(run(ExitCode.OK, "collections", "--json")).contains("\"kind\":\"QUEUE\"", "\"delayed\":1");
+        assertThat(tool.run(ExitCode.OK, "collections")).containsPattern("queue +jobs\\\\x1b +2 +1 +1 +0 +0");
+        assertThat(tool.run(ExitCode.OK, "collections", "--json")).contains("\"kind\":\"QUEUE\"", "\"delayed\":1");
         queue.clear();
     }
 
@@ -208,8 +187,8 @@ class ToolIT {
         try (Watch.Registration first = topic.subscribe(message -> {});
                 Watch.Registration second = topic.subscribe(message -> {})) {
             await().atMost(PATIENCE).untilAsserted(() -> {
-                assertThat(run(ExitCode.OK, "collections")).containsPattern("topic +news +2 +- +- +- +-");
-                assertThat(run(ExitCode.OK, "collections", "--json")).contains("\"kind\":\"TOPIC\"");
+                assertThat(tool.run(ExitCode.OK, "collections")).containsPattern("topic +news +2 +- +- +- +-");
+                assertThat(tool.run(ExitCode.OK, "collections", "--json")).contains("\"kind\":\"TOPIC\"");
             });
         }
     }
@@ -225,17 +204,17 @@ class ToolIT {
                         .mutex(name)
                         .acquire();
                 Watch.Registration watching = map.watch().listen(change -> {})) {
-            assertThat(run(ExitCode.OK, "maps")).containsPattern(Pattern.quote(escaped) + " +1 +\\d+ B");
-            assertThat(run(ExitCode.OK, "locks")).contains(escaped);
+            assertThat(tool.run(ExitCode.OK, "maps")).containsPattern(Pattern.quote(escaped) + " +1 +\\d+ B");
+            assertThat(tool.run(ExitCode.OK, "locks")).contains(escaped);
             await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(run(ExitCode.OK, "watches"))
+                    .untilAsserted(() -> assertThat(tool.run(ExitCode.OK, "watches"))
                             .containsPattern(Pattern.quote(escaped) + " +all keys .* 1 on " + node.name()));
             assertThat(jar.run("maps").findValuesAsText("name")).contains(name);
             assertThat(jar.run("watches").findValuesAsText("map")).contains(name);
-            assertThat(run(ExitCode.OK, "force-unlock", name)).contains(escaped);
+            assertThat(tool.run(ExitCode.OK, "force-unlock", name)).contains(escaped);
         }
-        run(ExitCode.NOT_FOUND, "force-unlock", name);
-        assertThat(ERR.toString(UTF_8)).contains(escaped).doesNotContain("\u001b");
+        tool.run(ExitCode.NOT_FOUND, "force-unlock", name);
+        assertThat(tool.errors()).contains(escaped).doesNotContain("\u001b");
     }
 
     @Test
@@ -254,14 +233,14 @@ class ToolIT {
         assertThat(status.get("zoneLossRisk").asText()).startsWith("No second zone");
         assertThat(status.get("replicas")).hasSameSizeAs(status.get("shards"));
         assertThat(jar.run("memory").findValuesAsText("node")).contains(node.name());
-        assertThat(run(ExitCode.OK, "memory")).containsPattern(node.name() + " +heap ");
+        assertThat(tool.run(ExitCode.OK, "memory")).containsPattern(node.name() + " +heap ");
         assertThat(jar.run("rebalance off")).hasToString("{\"automation\":\"OFF\"}");
         assertThat(jar.run("plan").get("automation").asText()).isEqualTo("OFF");
         assertThat(jar.run("replication 3")).hasToString("{\"replicationFactor\":3}");
         assertThat(jar.run("ready " + node.name()).get("missing")).isEmpty();
         assertThat(jar.run("upgrade").get("nodeVersions").has(node.name())).isTrue();
         assertThat(jar.run("help").get("help").asText()).contains("force-unlock");
-        assertThat(run(ExitCode.OK, "heat", "--json", "--for=1ms", "--columns=4")
+        assertThat(tool.run(ExitCode.OK, "heat", "--json", "--for=1ms", "--columns=4")
                         .lines())
                 .filteredOn(line -> !line.startsWith("{\"operation\""))
                 .singleElement()
@@ -286,26 +265,26 @@ class ToolIT {
     @Test
     void errorsNameTheOptionsOfTheCommand() {
         String file = directory.resolve("never-written").toString();
-        assertThat(run(ExitCode.USAGE, "export", file, "--within", "0s", "--json"))
+        assertThat(tool.run(ExitCode.USAGE, "export", file, "--within", "0s", "--json"))
                 .contains("--within 0s: must be positive");
-        assertThat(run(ExitCode.USAGE, "--json", "drain", node.name(), "--wait", "0s"))
+        assertThat(tool.run(ExitCode.USAGE, "--json", "drain", node.name(), "--wait", "0s"))
                 .contains("--wait 0s: must be positive");
-        assertThat(run(ExitCode.USAGE, "put", "key", "value", "--ttl", "0s")).isEmpty();
-        assertThat(ERR.toString(UTF_8)).startsWith("invalid: --ttl 0s: must be at least 1 ms");
-        run(ExitCode.USAGE, "drain", node.name());
-        assertThat(ERR.toString(UTF_8)).contains("run 'rebalance repairs' first");
+        assertThat(tool.run(ExitCode.USAGE, "put", "key", "value", "--ttl", "0s"))
+                .isEmpty();
+        assertThat(tool.errors()).startsWith("invalid: --ttl 0s: must be at least 1 ms");
+        tool.run(ExitCode.USAGE, "drain", node.name());
+        assertThat(tool.errors()).contains("run 'rebalance repairs' first");
     }
 
     @Test
     void theStatusPageIsServedOnTheLoopbackAddress() throws Exception {
-        OUT.reset();
-        FutureTask<Integer> serving = new FutureTask<>(() -> commands.execute("serve", "--port=0", "--json"));
+        FutureTask<String> serving = new FutureTask<>(() -> tool.run(ExitCode.OK, "serve", "--port=0", "--json"));
         Thread thread = new Thread(serving, "serve");
         thread.start();
         try {
-            await().atMost(PATIENCE).until(() -> OUT.toString(UTF_8).endsWith("\n"));
+            await().atMost(PATIENCE).until(() -> tool.output().matches("\\{\"url\".*\\n"));
             URI page = URI.create(
-                    new ObjectMapper().readTree(OUT.toByteArray()).get("url").asText());
+                    new ObjectMapper().readTree(tool.output()).get("url").asText());
             assertThat(page.getHost()).isEqualTo("127.0.0.1");
             try (InputStream html = page.toURL().openStream()) {
                 assertThat(html.readAllBytes()).asString(UTF_8).contains("<html");
