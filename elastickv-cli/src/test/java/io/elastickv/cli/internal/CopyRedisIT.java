@@ -376,6 +376,15 @@ class CopyRedisIT {
         assertSameReplies("LLEN mixed", "LINDEX mixed 15", "LINDEX mixed 85", "HGET hash b", "HLEN hash");
     }
 
+    @Test
+    void copiesAHashWhoseFewValuesExceedOneReply() {
+        IntStream.range(0, 8).forEach(i -> call(ours, "HSET files f" + i + " " + "x".repeat((4 << 20) + i)));
+
+        assertThat(copyBetween(ourUrl(), redisUrl(), 0)).contains("1 copied");
+
+        assertSameReplies("HLEN files", "HSTRLEN files f0", "HSTRLEN files f7");
+    }
+
     /** Creates eight keys, whose collections grow by 1,300 elements in each round. Returns commands that read them. */
     private static List<String> fillWithEveryType(Connection server, int rounds) {
         List<String> reads = new ArrayList<>(List.of("DBSIZE", "GET text\u00ff", "PEXPIRETIME text\u00ff", "GET bits"));

@@ -13,7 +13,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NoSuchElementException;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -201,9 +203,9 @@ public final class FieldTable {
     }
 
     /**
-     * Visits whole buckets until about {@code count} entries have been visited. A scan starts with the cursor 0. A
-     * complete scan visits every field exactly once that is in the table for the whole time, even if the table changes
-     * between the calls. An ordered table is always visited completely.
+     * Visits about {@code count} entries, and reads at most that many pages of large entries. A scan starts with the
+     * cursor 0. A complete scan visits every field exactly once that is in the table for the whole time, even if the
+     * table changes between the calls. An ordered table is always visited completely.
      *
      * @return the cursor for the next call, or 0 if the scan is complete
      */
@@ -216,18 +218,41 @@ public final class FieldTable {
                 prefetchBuckets(next, (count - visited) / (size / buckets));
             }
             byte[] contents = read(bucket);
-            pages.prefetch(Node.links(contents));
-            // If buckets were merged since the previous call, the cursor can point into the middle of a bucket.
-            boolean partial = next != firstHash(bucket);
+            long end = prefetchLargeEntries(contents, next, firstHashAfter(bucket), Math.max(1, count - visited));
+            // Large entries and merged buckets can leave the cursor in the middle of a bucket.
+            boolean partial = next != firstHash(bucket) || end != firstHashAfter(bucket);
             for (Node node = new Node(contents); node.next(); ) {
-                if (!partial || hashOf(node) >= next) {
+                if (!partial || isBetween(hashOf(node), next, end)) {
                     visitor.accept(resolve(node).entry());
                     visited++;
                 }
             }
-            next = firstHashAfter(bucket);
+            next = end;
         }
         return next >>> Hashing.BITS == 0 ? next : 0;
+    }
+
+    /**
+     * Reads at most {@code limit} large entries of a range of hashes, and returns the end of the range that those
+     * entries cover. A bucket can link to about a hundred large entries, which together may be too large for one call.
+     */
+    private long prefetchLargeEntries(byte[] contents, long from, long to, long limit) {
+        NavigableMap<Long, Long> pagesByHash = new TreeMap<>();
+        for (Node node = new Node(contents); node.next(); ) {
+            if (node.page != 0 && isBetween(hashOf(node), from, to)) {
+                pagesByHash.put(hashOf(node), node.page);
+            }
+        }
+        long end = to;
+        while (pagesByHash.size() > limit) {
+            end = pagesByHash.pollLastEntry().getKey();
+        }
+        pages.prefetch(pagesByHash.values());
+        return end;
+    }
+
+    private static boolean isBetween(long hash, long from, long to) {
+        return hash >= from && hash < to;
     }
 
     /** Returns a random entry of a table that is not empty. All entries are about equally likely. */

@@ -116,6 +116,24 @@ class FieldTableTest {
                 .containsOnly(1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"40,1", "40,7", "1000,1", "1000,7"})
+    void aScanReadsNoMoreLargeEntriesThanRequested(int fields, int count) {
+        store.run(keyspace -> {
+            FieldTable table = table(keyspace);
+            table.dropOrder();
+            IntStream.range(0, fields).forEach(i -> table.put(field(i), new byte[i % 5 == 0 ? 1 : 1_000]));
+        });
+        List<Bytes> visited = new ArrayList<>();
+        long cursor = 0;
+        do {
+            store.reads = 0;
+            cursor = table(store.keyspace()).scan(cursor, count, entry -> visited.add(Bytes.copyOf(entry.key())));
+            assertThat(store.reads).as("the head, buckets and entries").isLessThanOrEqualTo(2 * count + 2);
+        } while (cursor != 0);
+        assertThat(visited).hasSize(fields).doesNotHaveDuplicates();
+    }
+
     @Test
     void randomEntriesAreAboutEquallyLikely() {
         fill(0, 200);
