@@ -58,7 +58,7 @@ final class Draft {
 
     /**
      * Reads the next page with a function that receives the number of elements to request. Elastickv refuses a reply
-     * that is too large, so the function may be called again with a smaller number.
+     * that is too large with the advice to ask for fewer elements, so the function may be called again.
      */
     <T> T nextPage(LongFunction<T> read) {
         while (true) {
@@ -68,7 +68,7 @@ final class Draft {
                 maxCount = Math.min(MAX_PIECE_ELEMENTS, 2 * maxCount);
                 return result;
             } catch (KeyException e) {
-                if (count == 1 || !String.valueOf(e.getMessage()).contains("request fewer")) {
+                if (count == 1 || !String.valueOf(e.getMessage()).contains(" fewer ")) {
                     throw e;
                 }
                 maxCount = Math.max(1, count / 8);
