@@ -10,7 +10,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
@@ -58,14 +57,16 @@ final class EntryReader {
     private static final String TOO_LARGE = "a key or value is too large; a key has at most " + Limits.MAX_KEY_BYTES
             + " bytes, and a value at most " + Limits.MAX_VALUE_BYTES;
     private static final String NOT_UNICODE =
-            "the text is not valid Unicode; save the file as UTF-8, and write binary" + " data as {\"base64\":\"...\"}";
+            "the text is not valid Unicode; save the file as UTF-8, and write binary data as {\"base64\":\"...\"}";
 
+    private final StrictReader text;
     private final JsonParser json;
     private int line = 1;
 
     /** Creates a reader. The caller must close the stream. */
     EntryReader(InputStream in) throws IOException {
-        json = JSON.createParser(new StrictReader(in));
+        text = new StrictReader(in);
+        json = JSON.createParser(text);
     }
 
     /** Returns the number of the line on which the last entry began. */
@@ -93,16 +94,17 @@ final class EntryReader {
             return readEntry();
         } catch (StreamConstraintsException | TooLargeException e) {
             throw invalid(TOO_LARGE);
-        } catch (JsonEOFException e) {
-            throw invalid("the file ends inside this entry, so it may be truncated");
-        } catch (CharacterCodingException e) {
-            line = json.currentLocation().getLineNr();
-            throw invalid(NOT_UNICODE);
-        } catch (JsonProcessingException e) {
-            if (json.getParsingContext().inRoot()) {
+        } catch (CharacterCodingException | JsonProcessingException e) {
+            boolean inEntry = !json.getParsingContext().inRoot();
+            if (inEntry && text.isExhausted()) {
+                throw invalid("the file ends inside this entry, so it may be truncated");
+            }
+            boolean undecodable = e instanceof CharacterCodingException;
+            if (undecodable || !inEntry) {
                 line = json.currentLocation().getLineNr();
             }
-            throw invalid("the entry is not valid JSON; check its quotes, commas and braces");
+            throw invalid(
+                    undecodable ? NOT_UNICODE : "the entry is not valid JSON; check its quotes, commas and braces");
         }
     }
 

@@ -20,7 +20,8 @@ final class StrictReader extends Reader {
     private final ByteBuffer bytes = ByteBuffer.allocate(8_192).limit(0);
     private final CharBuffer chars = CharBuffer.allocate(8_192).limit(0);
     private boolean ended;
-    private boolean started;
+    private boolean exhausted;
+    private char previous = '\n';
 
     StrictReader(InputStream in) throws IOException {
         this.in = in;
@@ -45,11 +46,12 @@ final class StrictReader extends Reader {
         while (!chars.hasRemaining()) {
             CoderResult result = decoder.decode(bytes, chars.clear(), ended);
             if (chars.flip().hasRemaining()) {
-                chars.position(!started && chars.get(0) == '\ufeff' ? 1 : 0);
-                started = true;
+                blankByteOrderMarks();
             } else if (result.isError()) {
+                exhausted = ended; // Only the start of a character can be left over at the end of the input.
                 result.throwException();
             } else if (ended) {
+                exhausted = true;
                 return -1;
             } else {
                 fill();
@@ -58,6 +60,23 @@ final class StrictReader extends Reader {
         int count = Math.min(length, chars.remaining());
         chars.get(target, offset, count);
         return count;
+    }
+
+    /** Returns whether the caller has tried to read beyond the last complete character. */
+    boolean isExhausted() {
+        return exhausted;
+    }
+
+    /** Concatenated files have a mark at the start of later lines too. A JSON string cannot span lines. */
+    private void blankByteOrderMarks() {
+        for (int i = 0; i < chars.limit(); i++) {
+            char current = chars.get(i);
+            if (current == '\ufeff' && (previous == '\n' || previous == '\r')) {
+                chars.put(i, ' ');
+            } else {
+                previous = current;
+            }
+        }
     }
 
     private void fill() throws IOException {

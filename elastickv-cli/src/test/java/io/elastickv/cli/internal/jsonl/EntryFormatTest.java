@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -71,6 +72,7 @@ class EntryFormatTest {
         for (String text : List.of(
                 LINES,
                 "\ufeff" + LINES,
+                LINES.replaceAll("(?m)^", "\ufeff"),
                 LINES.strip(),
                 LINES.replace("\n", "\r"),
                 LINES.replace("\n", " \t\r\n\r\n"),
@@ -133,6 +135,23 @@ class EntryFormatTest {
     void refusesALoneSurrogateInALargeValue(String escape) {
         String line = "{\"key\":\"k\",\"value\":\"" + "x".repeat(20_000) + escape + "\"}";
         assertRefused((LINES + line).getBytes(UTF_8), "line 4: the text is not valid Unicode");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void recognizesATruncatedFileWhereverItWasCut(String encoding) throws IOException {
+        for (String last : LINES.lines().toList()) {
+            byte[] file = (LINES + last).getBytes(encoding);
+            for (int length = (LINES + "{").getBytes(encoding).length; length < file.length; length++) {
+                assertRefused(Arrays.copyOf(file, length), "line 4: the file ends inside this entry");
+            }
+        }
+    }
+
+    @Test
+    void keepsAByteOrderMarkInsideAText() throws IOException {
+        assertThat(read("{\"key\":\"k\",\"value\":\"\ufeffv\"}".getBytes(UTF_8)))
+                .containsExactly(new Entry(Bytes.utf8("k"), Bytes.utf8("\ufeffv"), null));
     }
 
     @Test
