@@ -33,7 +33,8 @@ final class ConnectionAdvice {
         }
         return message + ". "
                 + (settings.engine().stack() == null
-                        ? "A seed accepts connections, but does not answer. Check that its process is not frozen. "
+                        ? "A seed accepts connections, but does not answer. Check that its process is not frozen,"
+                                + " and that its port is the node's own, not a Redis or HTTP port. "
                         : "")
                 + (foundSeeds
                         ? "Check that the instances can reach this machine at --host"

@@ -7,7 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.LocalCluster;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,6 +45,14 @@ class StatusCheckIT {
             assertThat(run(ExitCode.UNHEALTHY, status + " --check")).contains("Next step: Start or replace " + missing);
             assertThat(run(ExitCode.UNHEALTHY, status + " --check --json")).contains("\"problems\":[\"");
             assertThat(run(ExitCode.OK, status)).doesNotContain("health: healthy");
+        }
+    }
+
+    @Test
+    void thePortOfAnotherServiceIsNamedAsAPossibleCause() throws IOException {
+        try (ServerSocket other = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+            assertThat(run(ExitCode.NOT_APPLIED, "status --timeout 100ms --seeds 127.0.0.1:" + other.getLocalPort()))
+                    .contains("A seed accepts connections", "not a Redis or HTTP port");
         }
     }
 
