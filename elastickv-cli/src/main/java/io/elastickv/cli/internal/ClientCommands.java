@@ -100,7 +100,7 @@ public final class ClientCommands {
                 })
                 .setParameterExceptionHandler((e, arguments) -> {
                     output.startCommand(JsonOption.isAmong(arguments));
-                    String message = CommandLines.firstLine(e);
+                    String message = CommandLines.describe(e, arguments);
                     String command = e.getCommandLine().getCommandSpec().qualifiedName();
                     return output.error(ExitCode.USAGE, message, List.of(command + ": " + message + " (try --help)"));
                 })

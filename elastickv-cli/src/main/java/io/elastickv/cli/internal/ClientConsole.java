@@ -32,7 +32,7 @@ final class ClientConsole {
         this.session = session;
         this.commands = ClientCommands.commandLine(new Root(), session).setParameterExceptionHandler((e, arguments) -> {
             session.output().startCommand(JsonOption.isAmong(arguments));
-            return session.output().error(ExitCode.USAGE, CommandLines.firstLine(e) + " (try help)");
+            return session.output().error(ExitCode.USAGE, CommandLines.describe(e, arguments) + " (try help)");
         });
     }
 

@@ -3,12 +3,16 @@ package io.elastickv.cli.internal;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 
 /** The picocli configuration that the tool and the demo share. */
 public final class CommandLines {
+
+    private static final Pattern CREDENTIALS = Pattern.compile("(?is)^[^:]*:.*@|password=|secret=");
 
     private CommandLines() {}
 
@@ -38,6 +42,21 @@ public final class CommandLines {
         if (message == null || message.isBlank()) {
             return e.getClass().getSimpleName();
         }
+        return oneLine(message);
+    }
+
+    /** Returns the message about a wrong command line on one line, without the arguments that may hold a password. */
+    static String describe(ParameterException e, String[] arguments) {
+        String message = String.valueOf(e.getMessage());
+        for (int i = 0; i < arguments.length; i++) {
+            if (CREDENTIALS.matcher(arguments[i]).find() || (i > 0 && arguments[i - 1].equals("--secret"))) {
+                message = message.replace("'" + arguments[i] + "'", "(hidden, because it may contain a password)");
+            }
+        }
+        return oneLine(message);
+    }
+
+    private static String oneLine(String message) {
         return message.strip().replaceAll("\\s*\\R\\s*", " ");
     }
 

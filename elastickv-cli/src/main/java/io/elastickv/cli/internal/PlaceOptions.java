@@ -25,6 +25,9 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
+import java.util.logging.Handler;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -146,6 +149,7 @@ final class PlaceOptions {
         Optional.ofNullable(System.getenv(PASSWORD_VARIABLE))
                 .ifPresent(password -> login.setProperty("password", password));
         DriverManager.setLoginTimeout(TIMEOUT_SECONDS);
+        hideInDriverLog(location);
         for (Driver driver : ServiceLoader.load(Driver.class, loader)) {
             Connection connection = driver.connect(location, login);
             if (connection != null) {
@@ -153,6 +157,18 @@ final class PlaceOptions {
             }
         }
         throw new IllegalArgumentException("no JDBC driver accepts the URL. Name the driver's jar with --driver");
+    }
+
+    /** PostgreSQL's driver logs a malformed URL with its password, through {@code java.util.logging}. */
+    private static void hideInDriverLog(String location) {
+        for (Handler handler : Logger.getLogger("").getHandlers()) {
+            handler.setFilter(record -> {
+                String message = String.valueOf(new SimpleFormatter().formatMessage(record));
+                record.setMessage(message.replace(location, "PLACE"));
+                record.setParameters(new Object[0]);
+                return true;
+            });
+        }
     }
 
     private static <T> T inBucket(String location, ClassLoader loader, Action<T> action) throws IOException {

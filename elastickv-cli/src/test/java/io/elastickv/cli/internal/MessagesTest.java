@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.FreePorts;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +66,24 @@ class MessagesTest {
                 .asString()
                 .startsWith("{\"error\":{\"exitCode\":2,\"kind\":\"invalid\",\"message\":\"");
         assertThat(err.size()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "copy-redis --from a --to b redis://:hunter2@c",
+        "copy-redis --from --to=redis://ann:hunter2@c",
+        "saved place jdbc:h2:mem:a;PASSWORD=hunter2",
+        "saved place --url=jdbc:postgresql:a?password=hunter2",
+        "bogus --secret hunter2"
+    })
+    void aWrongCommandLineIsReportedWithoutItsPasswords(String line) {
+        PrintStream said = new PrintStream(err, true, UTF_8);
+        InputStream batch = new ByteArrayInputStream(line.getBytes(UTF_8));
+
+        assertThat(run(line)).isEqualTo(ExitCode.USAGE);
+        assertThat(Client.run("tool", new String[0], batch, said, said)).isEqualTo(ExitCode.USAGE);
+
+        assertThat(err.toString(UTF_8)).contains("may contain a password").doesNotContain("hunter2");
     }
 
     @Test

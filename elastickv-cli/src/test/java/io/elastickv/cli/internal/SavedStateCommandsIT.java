@@ -18,6 +18,7 @@ import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.SavedStates;
 import io.elastickv.embedded.meeting.ChildJvm;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,14 @@ import java.sql.Statement;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Properties;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -183,5 +191,33 @@ final class SavedStateCommandsIT {
                 .doesNotContain("secret");
         assertThat(run(ExitCode.USAGE, "saved", "s3://ann:secret@not a bucket")).doesNotContain("secret");
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void aUrlThatTheDriverLogsIsHidden() throws IOException {
+        Path jar = directory.resolve("driver.jar");
+        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(jar))) {
+            zip.putNextEntry(new ZipEntry("META-INF/services/java.sql.Driver"));
+            zip.write(LoggingDriver.class.getName().getBytes(UTF_8));
+        }
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        StreamHandler handler = new StreamHandler(log, new SimpleFormatter());
+        Logger.getLogger("").addHandler(handler);
+        try {
+            run(ExitCode.USAGE, "saved", "jdbc:unknown:db?password=secret", "--driver", jar);
+        } finally {
+            Logger.getLogger("").removeHandler(handler);
+            handler.close();
+        }
+        assertThat(log.toString(UTF_8)).contains("malformed URL: PLACE").doesNotContain("secret");
+    }
+
+    /** Reports a malformed URL as PostgreSQL's driver does. */
+    public static final class LoggingDriver extends org.h2.Driver {
+        @Override
+        public Connection connect(String url, Properties login) {
+            Logger.getLogger("driver").log(Level.WARNING, "malformed URL: {0}", url);
+            return null;
+        }
     }
 }
