@@ -79,6 +79,7 @@
         <netty.version>4.2.22.Final</netty.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <commons-rng.version>1.6</commons-rng.version>
+        <asm.version>9.11.1</asm.version>
         <caffeine.version>3.2.4</caffeine.version>
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
@@ -371,6 +372,11 @@
                 <version>${logback.version}</version>
             </dependency>
             <!-- The excluded libraries contain only annotations. -->
+            <dependency>
+                <groupId>org.ow2.asm</groupId>
+                <artifactId>asm</artifactId>
+                <version>${asm.version}</version>
+            </dependency>
             <dependency>
                 <groupId>com.github.ben-manes.caffeine</groupId>
                 <artifactId>caffeine</artifactId>

@@ -196,6 +196,7 @@
                                 <includes>
                                     <include>org.jgroups:*</include>
                                     <include>com.github.ben-manes.caffeine:caffeine</include>
+                                    <include>org.ow2.asm:asm</include>
                                 </includes>
                             </artifactSet>
                             <filters combine.self="override">
@@ -211,8 +212,20 @@
                                         <include>com/github/benmanes/caffeine/**</include>
                                     </includes>
                                 </filter>
+                                <filter>
+                                    <artifact>org.ow2.asm:asm</artifact>
+                                    <includes>
+                                        <include>org/objectweb/asm/**</include>
+                                    </includes>
+                                </filter>
                             </filters>
                             <relocations>
+                                <!-- The original stays a dependency of jnr-ffi, in the version that the application
+                                     chooses. -->
+                                <relocation>
+                                    <pattern>org.objectweb.asm</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.asm</shadedPattern>
+                                </relocation>
                                 <relocation>
                                     <pattern>com.github.benmanes.caffeine</pattern>
                                     <shadedPattern>io.elastickv.embedded.internal.shaded.caffeine</shadedPattern>

@@ -372,7 +372,7 @@ final class FunctionInputs {
                 byte[] file = in.readAllBytes();
                 code = new Code(
                         HexFormat.of().formatHex(FunctionVersion.newDigest().digest(file)),
-                        new ClassCode(file).methods());
+                        ClassCode.methodsOf(file));
             }
             CODE.get(functionClass).put(name, code);
         }

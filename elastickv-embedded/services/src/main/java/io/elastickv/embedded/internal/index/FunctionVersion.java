@@ -48,7 +48,7 @@ final class FunctionVersion extends ObjectOutputStream {
      */
     record Version(long number, @Nullable String doubt) {}
 
-    private record Classes(byte[] hash, Set<String> names) {}
+    private record Classes(byte[] hash, Set<String> names, @Nullable String unreadable) {}
 
     /** The hashes of classes by name, for each class of function. The values refer to no class of the application. */
     private static final ClassValue<Map<Set<String>, Classes>> HASHES = new ClassValue<>() {
@@ -97,6 +97,10 @@ final class FunctionVersion extends ObjectOutputStream {
                 HASHES.get(type).computeIfAbsent(roots, unused -> hashOfClasses(type.getClassLoader(), roots));
         write(classes.hash);
         try {
+            if (classes.unreadable != null) {
+                throw new FunctionInputs.Unknown(
+                        "uses the class " + classes.unreadable + ", whose file is too new or malformed");
+            }
             for (String input : FunctionInputs.of(type, lambdas, objects, classes.names)) {
                 writeInt(input.length());
                 writeChars(input);
@@ -184,6 +188,7 @@ final class FunctionVersion extends ObjectOutputStream {
                 roots.stream().map(FunctionVersion::organizationOf).collect(Collectors.toSet());
         MessageDigest digest = newDigest();
         Set<String> seen = new HashSet<>();
+        String unreadable = null;
         Queue<String> names = new ArrayDeque<>(roots);
         while (!names.isEmpty() && seen.size() < MAX_CLASSES) {
             String name = names.remove();
@@ -193,14 +198,18 @@ final class FunctionVersion extends ObjectOutputStream {
                     if (in != null) {
                         byte[] file = in.readAllBytes();
                         digest.update(file);
-                        names.addAll(new ClassCode(file).classes());
+                        try {
+                            names.addAll(ClassCode.classesOf(file));
+                        } catch (IOException | RuntimeException e) {
+                            unreadable = name.replace('/', '.');
+                        }
                     }
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
             }
         }
-        return new Classes(digest.digest(), seen);
+        return new Classes(digest.digest(), seen, unreadable);
     }
 
     /** Returns "com/example" for "com/example/shop/Order", and "tickets" for "tickets/web/Login". */

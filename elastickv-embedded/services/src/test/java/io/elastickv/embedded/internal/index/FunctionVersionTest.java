@@ -8,6 +8,7 @@ import io.elastickv.api.MapIndex;
 import io.elastickv.api.OrderedCodecs;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,8 +56,22 @@ class FunctionVersionTest {
         assertThat(compiled("strip", 1)).isEqualTo(compiled("strip", 2)).isNotEqualTo(compiled("trim", 1));
     }
 
-    @SuppressWarnings("unchecked")
+    @Test
+    void aClassFileThatIsTooNewCausesADoubt() throws Exception {
+        Path build = compile("strip", 1);
+        assertThat(versionIn(build).doubt()).isNull();
+        Path deep = build.resolve("com/example/Deep.class");
+        byte[] file = Files.readAllBytes(deep);
+        ByteBuffer.wrap(file).putShort(6, (short) 999); // This is the major version.
+        Files.write(deep, file);
+        assertThat(versionIn(build).doubt()).contains("com.example.Deep", "too new");
+    }
+
     private long compiled(String method, int unrelated) throws Exception {
+        return versionIn(compile(method, unrelated)).number();
+    }
+
+    private Path compile(String method, int unrelated) throws Exception {
         Path build = Files.createTempDirectory(directory, "build");
         Path source = Files.writeString(build.resolve("App.java"), """
                 package com.example;
@@ -70,10 +85,16 @@ class FunctionVersionTest {
         assertThat(ToolProvider.getSystemJavaCompiler()
                         .run(null, null, null, "-proc:none", "-d", build.toString(), source.toString()))
                 .isZero();
+        return build;
+    }
+
+    @SuppressWarnings("unchecked")
+    private FunctionVersion.Version versionIn(Path build) throws Exception {
         try (var loader =
                 new URLClassLoader(new URL[] {build.toUri().toURL()}, getClass().getClassLoader())) {
-            return versionOf((MapIndex.Extractor<String, ?>)
-                    loader.loadClass("com.example.App").getField("term").get(null));
+            var function = (MapIndex.Extractor<String, ?>)
+                    loader.loadClass("com.example.App").getField("term").get(null);
+            return FunctionVersion.of(function, false, Codecs.utf8(), Codecs.utf8());
         }
     }
 }
