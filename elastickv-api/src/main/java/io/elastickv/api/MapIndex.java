@@ -60,9 +60,9 @@ public interface MapIndex<K, V, T> extends Iterable<Map.Entry<K, V>> {
      * value. The function runs on the node's threads, and on the caller's thread to check the results of a query.
      *
      * <p>A node uses another node's index only if both have the same version of the function. By default, the version
-     * is a hash of the function's code and of the final fields and constants that the code reads. If the function reads
-     * anything else, such as a mutable field or a system property, queries scan the shards that have no replica on the
-     * caller's node, unless you {@linkplain #versioned state a version}.
+     * is a hash of the function's code and of the fields and constants that the code reads. If such a field changes
+     * after the declaration, or if the function reads anything else, such as a system property, queries scan the shards
+     * that have no replica on the caller's node, unless you {@linkplain #versioned state a version}.
      *
      * <p>This interface is serializable only so that a node can identify a lambda. The function is never sent or
      * stored, and may capture objects that are not serializable.

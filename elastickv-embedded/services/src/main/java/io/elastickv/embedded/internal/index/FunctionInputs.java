@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  * Finds what an index's function depends on, apart from its argument, without running the function.
  *
  * <p>The search follows the calls from the function's method. A virtual call continues in every class that the function
- * can have an instance of. Each field that the reached code reads from a captured object or a class must be final, and
- * its value becomes an input. A field that is not final proves nothing, because a container may inject its value after
- * the index has been declared.
+ * can have an instance of. Each field that the reached code reads from a captured object or a class becomes an input.
+ * The inputs that can change later are also added to {@link MutableInputs}.
  */
 final class FunctionInputs {
 
     private static final int MAX_STEPS = 5_000;
+    private static final Reference INITIALIZER = new Reference(Use.SPECIAL, "", "<clinit>", "()V");
 
     /** Reports an input that two nodes cannot compare. The message continues the words "the function". */
     static final class Unknown extends Exception {
@@ -64,6 +64,8 @@ final class FunctionInputs {
 
     private final Class<?> functionClass;
     private final Set<String> hashedClasses;
+    private final MutableInputs mutable;
+    private final boolean acceptsMutable;
     private final SortedSet<String> inputs = new TreeSet<>();
     private final Set<Member> seen = new HashSet<>();
     private final Queue<Member> pending = new ArrayDeque<>();
@@ -78,7 +80,10 @@ final class FunctionInputs {
     /** The static fields that wait for the inspection of their classes' initializers, with the newest first. */
     private final Deque<Field> unread = new ArrayDeque<>();
 
-    private FunctionInputs(Class<?> functionClass, Set<String> hashedClasses) {
+    private FunctionInputs(
+            Class<?> functionClass, Set<String> hashedClasses, MutableInputs mutable, boolean acceptsMutable) {
+        this.mutable = mutable;
+        this.acceptsMutable = acceptsMutable;
         this.functionClass = functionClass;
         this.hashedClasses = hashedClasses;
     }
@@ -88,11 +93,12 @@ final class FunctionInputs {
      *
      * @param lambdas the function if it is a lambda, and the serializable lambdas that it captures
      * @param objects the other objects whose methods compute the terms
+     * @param mutable receives the inputs that can change
      */
     static SortedSet<String> of(
-            Class<?> functionClass, List<SerializedLambda> lambdas, List<Object> objects, Set<String> hashedClasses)
+            Class<?> functionClass, List<SerializedLambda> lambdas, List<Object> objects, Set<String> hashedClasses, MutableInputs mutable)
             throws Unknown {
-        FunctionInputs search = new FunctionInputs(functionClass, hashedClasses);
+        FunctionInputs search = new FunctionInputs(functionClass, hashedClasses, mutable, true);
         try {
             for (int i = 0; i < lambdas.size(); i++) {
                 search.addLambda("lambda " + i, lambdas.get(i));
@@ -151,6 +157,9 @@ final class FunctionInputs {
             follow(pending.remove());
             while (pending.isEmpty() && !unread.isEmpty()) {
                 Field field = unread.pop();
+                if (mutable.example() != null) {
+                    checkInitializer(field.getDeclaringClass());
+                }
                 read(field, field.getDeclaringClass().getName(), null);
             }
             if (pending.isEmpty()) {
@@ -169,6 +178,14 @@ final class FunctionInputs {
                 throw new Unknown("calls an unknown implementation of " + call.owner.getName());
             }
         }
+    }
+
+    /** Searches a class's initializer on its own, to find out whether the initializer reads a mutable input. */
+    private void checkInitializer(Class<?> type) throws Unknown, IOException, ReflectiveOperationException {
+        FunctionInputs search = new FunctionInputs(functionClass, hashedClasses, new MutableInputs(), false);
+        search.declaringClasses.addAll(declaringClasses);
+        search.add(new Member(type, INITIALIZER));
+        search.run();
     }
 
     /** The platform can call an object's methods only if a method of the platform accepts the object. */
@@ -288,10 +305,10 @@ final class FunctionInputs {
         Class<?> owner = field.getDeclaringClass();
         boolean isInitialized = declaringClasses.contains(owner.getName())
                 || instances.stream().anyMatch(instance -> owner.isInstance(instance.object));
-        if (isInitialized || owner.isEnum() || !Modifier.isFinal(field.getModifiers())) {
+        if (isInitialized || owner.isEnum() || (!acceptsMutable && !Modifier.isFinal(field.getModifiers()))) {
             read(field, owner.getName(), null);
         } else {
-            add(new Member(owner, new Reference(Use.SPECIAL, "", "<clinit>", "()V")));
+            add(new Member(owner, INITIALIZER));
             unread.push(field);
         }
     }
@@ -302,7 +319,16 @@ final class FunctionInputs {
         }
         String name = field.getDeclaringClass().getName() + "." + field.getName();
         if (!Modifier.isFinal(field.getModifiers())) {
-            throw new Unknown("reads the field " + name + ", which is not final");
+            if (!acceptsMutable || !field.trySetAccessible()) {
+                throw new Unknown("reads the field " + name + ", which is not final");
+            }
+            Object present = mutable.addField(field, holder);
+            if (present == null) {
+                inputs.add(path + " " + name + " = null");
+            } else {
+                addValue(path + " " + name, present);
+            }
+            return;
         }
         Class<?> owner = field.getDeclaringClass();
         // A final field is null while the constructor that declares the index has not set it.
@@ -326,6 +352,9 @@ final class FunctionInputs {
     private void addValue(String path, Object value) throws Unknown, IllegalAccessException {
         Class<?> type = value.getClass();
         String content = Platform.describe(value);
+        if (content == null && acceptsMutable) {
+            content = mutable.addCollection(value);
+        }
         boolean hasPlatformState = supertypesOf(type).stream()
                 .anyMatch(supertype -> Platform.contains(supertype)
                         && !supertype.isInterface()

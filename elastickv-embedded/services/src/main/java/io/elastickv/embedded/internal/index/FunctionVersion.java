@@ -44,9 +44,13 @@ final class FunctionVersion extends ObjectOutputStream {
     /**
      * The version of a function.
      *
+     * @param number identifies the index on its node, and is the same for all values of the mutable inputs
      * @param doubt explains why an equal number on another node does not prove an equal function, or is null
+     * @param proof covers all inputs with their values at the declaration, or is null if an input is unknown
+     * @param hasInputs whether the terms may depend on more than the function's code and captured constants
      */
-    record Version(long number, @Nullable String doubt) {}
+    record Version(
+            long number, @Nullable String doubt, @Nullable Long proof, MutableInputs mutable, boolean hasInputs) {}
 
     private record Classes(byte[] hash, Set<String> names, @Nullable String unreadable) {}
 
@@ -70,22 +74,25 @@ final class FunctionVersion extends ObjectOutputStream {
         MessageDigest digest = newDigest();
         digest.update((byte) (multiple ? 1 : 0));
         String stated = function.version();
-        String doubt = null;
         if (stated != null) {
-            digest.update(stated.getBytes(UTF_8));
-        } else {
-            try (FunctionVersion out = new FunctionVersion(digest)) {
-                doubt = out.writeFunction(function, values, terms);
-            } catch (IOException | IllegalAccessException | RuntimeException e) {
-                throw ApiMapping.invalid("The version of an index's function cannot be derived (" + e
-                        + "). State a version with MapIndex.Extractor.versioned.");
-            }
+            long number = numberOf(digest, stated);
+            return new Version(number, null, number, new MutableInputs(), false);
         }
-        return new Version(ByteBuffer.wrap(digest.digest()).getLong(), doubt);
+        try (FunctionVersion out = new FunctionVersion(digest)) {
+            return out.derive(function, values, terms, digest);
+        } catch (IOException | IllegalAccessException | RuntimeException e) {
+            throw ApiMapping.invalid("The version of an index's function cannot be derived (" + e
+                    + "). State a version with MapIndex.Extractor.versioned.");
+        }
     }
 
-    /** Returns the doubt, if any. A function without further inputs keeps the version that it has in release 0.5.0. */
-    private @Nullable String writeFunction(MapIndex.Extractor<?, ?> function, Codec<?> values, Codec<?> terms)
+    /** Completes and resets the digest. */
+    private static long numberOf(MessageDigest digest, String lastPart) {
+        return ByteBuffer.wrap(digest.digest(lastPart.getBytes(UTF_8))).getLong();
+    }
+
+    /** A function without further inputs keeps the version that it has in release 0.5.0. */
+    private Version derive(MapIndex.Extractor<?, ?> function, Codec<?> values, Codec<?> terms, MessageDigest digest)
             throws IOException, IllegalAccessException {
         Class<?> type = function.getClass();
         List<Object> objects = new ArrayList<>(type.isHidden() ? List.of() : List.of(function));
@@ -96,19 +103,23 @@ final class FunctionVersion extends ObjectOutputStream {
         Classes classes =
                 HASHES.get(type).computeIfAbsent(roots, unused -> hashOfClasses(type.getClassLoader(), roots));
         write(classes.hash);
+        flush();
+        long ofCode = numberOf(digest, "");
+        long unproven = numberOf(digest, ofCode + " unknown inputs"); // A node of 0.5.0 must not trust this index.
         try {
             if (classes.unreadable != null) {
                 throw new FunctionInputs.Unknown(
                         "uses the class " + classes.unreadable + ", whose file is too new or malformed");
             }
-            for (String input : FunctionInputs.of(type, lambdas, objects, classes.names)) {
-                writeInt(input.length());
-                writeChars(input);
-            }
-            return null;
+            MutableInputs mutable = new MutableInputs();
+            String inputs = FunctionInputs.of(type, lambdas, objects, classes.names, mutable).stream()
+                    .map(input -> " " + input.length() + " " + input)
+                    .collect(Collectors.joining());
+            long proof = inputs.isEmpty() ? ofCode : numberOf(digest, ofCode + inputs);
+            String doubt = mutable.example();
+            return new Version(doubt == null ? proof : unproven, doubt, proof, mutable, !inputs.isEmpty());
         } catch (FunctionInputs.Unknown e) {
-            writeChars("unknown inputs"); // A node of release 0.5.0 must not trust this index either.
-            return e.getMessage();
+            return new Version(unproven, e.getMessage(), null, new MutableInputs(), true);
         }
     }
 

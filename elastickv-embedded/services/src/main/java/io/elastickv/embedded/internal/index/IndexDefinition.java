@@ -28,9 +28,7 @@ public final class IndexDefinition<T, K, V> {
 
     final IndexId id;
 
-    /** Explains why this node cannot use the indexes of other nodes, or is null if the version permits that. */
-    final @Nullable String doubt;
-
+    final FunctionVersion.Version version;
     final byte[] prefix;
     final Decoder<K, V> entries;
     final Codec<T> codec;
@@ -59,9 +57,8 @@ public final class IndexDefinition<T, K, V> {
         }
         this.codec = Objects.requireNonNull(terms, "terms");
         this.function = Objects.requireNonNull(function, "function");
-        FunctionVersion.Version version = FunctionVersion.of(function, multiple, values, terms);
+        this.version = FunctionVersion.of(function, multiple, values, terms);
         this.id = new IndexId(map, name, version.number());
-        this.doubt = version.doubt();
         this.keyNames = keyNames;
         this.prefix = ReservedKeys.mapPrefix(map);
         this.entries = entries;
@@ -78,12 +75,20 @@ public final class IndexDefinition<T, K, V> {
         });
     }
 
+    /** Returns the ID under which nodes share the index, or null if nothing proves that their functions are equal. */
+    @Nullable
+    IndexId sharedId() {
+        Long proof = version.proof();
+        return proof == null || version.mutable().haveChanged() ? null : new IndexId(id.map(), id.name(), proof);
+    }
+
     /** Returns advice for a query that has to scan. */
     String adviceAgainstScans() {
-        return doubt == null
+        return sharedId() != null
                 ? "Unless a rollout is in progress, declare the index on every instance at startup, and use"
                         + " MapIndex.Extractor.versioned if the instances run different code."
-                : "The indexes of other nodes may have other terms, because the function " + doubt
+                : "The indexes of other nodes may have other terms, because the function " + version.doubt()
+                        + (version.proof() == null ? "" : ", and such an input has changed since the declaration")
                         + ". State a version with MapIndex.Extractor.versioned.";
     }
 

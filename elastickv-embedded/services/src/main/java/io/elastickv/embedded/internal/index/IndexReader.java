@@ -65,7 +65,8 @@ final class IndexReader<K, V> {
                 ? search(store, Detail.VALUES, wanted).thenApply(buffer::addAll)
                 : completedFuture(true);
         return filled.thenCompose(done -> {
-            Chunk chunk = new Chunk(store, wanted, deadlineNanos);
+            // The scan for a function with inputs may have outlasted the timeout.
+            Chunk chunk = new Chunk(store, wanted, definition.version.hasInputs() ? store.deadlineNanos() : deadlineNanos);
             chunk.fill();
             return chunk.result;
         });

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,7 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
         private final BitSet unchecked;
         private final CompletableFuture<Matches> result = new CompletableFuture<>();
         private Matches found = Matches.NONE;
+        private volatile Runnable cancelTimer = () -> {};
 
         private Waiting(IndexQuery query, List<SlotRange> slots, List<SlotRange> unchecked) {
             this.query = query;
@@ -63,6 +65,7 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
     private final IndexDefinition<?, ?, ?> definition;
     private final Store store;
     private final Executor workers;
+    private final AtomicLong progress = new AtomicLong();
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
     private final OncePerInterval omissionWarnings = new OncePerInterval(Duration.ofMinutes(1));
 
@@ -88,20 +91,33 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
                     definition.adviceAgainstScans());
         }
         Waiting waiting = new Waiting(query, slots, unchecked);
-        Runnable cancelTimer = store.after(
-                nanos,
-                () -> waiting.result.completeExceptionally(new UnavailableException(Objects.requireNonNullElse(
-                        function.obstacle(),
-                        definition.id + ": The query timed out while it scanned the shards that lack the index."
-                                + " Use withTimeout on the map, or avoid the scan. "
-                                + definition.adviceAgainstScans()))));
+        watch(waiting, nanos);
         Runnable start;
         synchronized (this) {
             pending.removeIf(earlier -> earlier.result.isDone());
             start = add(waiting);
         }
         start.run();
-        return waiting.result.whenComplete((found, failure) -> cancelTimer.run());
+        return waiting.result.whenComplete((found, failure) -> waiting.cancelTimer.run());
+    }
+
+    /**
+     * Fails a query after its timeout. A function with inputs may have to scan in a healthy cluster, where release 0.5.0
+     * used an index. Such a query therefore fails only if the scans make no progress.
+     */
+    private void watch(Waiting waiting, long nanos) {
+        long before = progress.get();
+        waiting.cancelTimer = store.after(nanos, () -> {
+            if (!definition.version.hasInputs() || progress.get() == before || store.hasEnded()) {
+                waiting.result.completeExceptionally(new UnavailableException(Objects.requireNonNullElse(
+                        function.obstacle(),
+                        definition.id + ": The query timed out while it scanned the shards that lack the index."
+                                + " Use withTimeout on the map, or avoid the scan. "
+                                + definition.adviceAgainstScans())));
+            } else if (!waiting.result.isDone()) {
+                watch(waiting, nanos);
+            }
+        });
     }
 
     @Override
@@ -178,6 +194,7 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
         private void accept(SlotAnswer.Entries page) {
             List<Entry> entries = new ArrayList<>();
             long termBytes = 0;
+            progress.incrementAndGet();
             for (MergeChunk.Entry stored : page.entries()) {
                 Terms terms = function.apply(
                         stored.key(),
@@ -188,6 +205,7 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
                 if (terms == null) {
                     return;
                 }
+                progress.incrementAndGet();
                 if (terms.failed()) {
                     throw new CodecException(terms.message());
                 }

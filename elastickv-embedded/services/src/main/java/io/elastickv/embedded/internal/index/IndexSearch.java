@@ -168,9 +168,10 @@ final class IndexSearch {
     private CompletableFuture<Answer> ask(String node, List<Open> shards, IndexQuery share) {
         long waitNanos = Math.max(0, Math.min(leftNanos(), FIRST_WAIT_NANOS << Math.min(attempts, 6)));
         boolean local = node.equals(host.self());
+        IndexId shared = local ? id : index.worker().definition.sharedId();
         // If the version proves nothing, a random version makes the other node answer that the caller may scan.
         Request request = new Request(
-                local || index.worker().isShared() ? id : new IndexId(id.map(), id.name(), index.worker().id),
+                shared != null ? shared : new IndexId(id.map(), id.name(), index.worker().id),
                 local ? index.worker().id : index.peers().checkedWorker(node, store.nanoTime()),
                 (int) TimeUnit.NANOSECONDS.toMillis(waitNanos),
                 shards.stream().map(Open::shard).toList(),
@@ -216,13 +217,16 @@ final class IndexSearch {
         List<SlotRange> unchecked = new ArrayList<>();
         for (Open shard : open) {
             boolean isSilent = !shard.has(Status.MISSING) && !shard.has(Status.NO_ROOM);
-            if (shard.has(Status.BEHIND)
+            // The local index may be the only one that counts, and a query must not depend on that one alone.
+            boolean mayBypass = index.worker().definition.version.hasInputs() && shard.has(Status.MISSING);
+            boolean isLate = leftNanos() < store.timeout().toNanos() / 2;
+            if ((shard.has(Status.BEHIND) && !(mayBypass && isLate))
                     || (isSilent && (!mayBeOld || shard.has(Status.BLOCKED) || shard.tried.containsKey(host.self())))) {
                 startAgain();
                 return;
             }
             shard.tried.forEach((node, status) -> {
-                if (status == Status.NO_ROOM) {
+                if (status == Status.NO_ROOM && !mayBypass) {
                     throw new OverloadedException(IndexWorker.noRoom(id, node), Duration.ofMinutes(1));
                 }
             });
@@ -231,7 +235,8 @@ final class IndexSearch {
             }
         }
         List<SlotRange> slots = open.stream().map(shard -> shard.shard.slots()).toList();
-        then(index.scans().scan(query, slots, unchecked, leftNanos()), scanned -> {
+        long nanos = index.worker().definition.version.hasInputs() ? store.timeout().toNanos() : leftNanos();
+        then(index.scans().scan(query, slots, unchecked, nanos), scanned -> {
             parts.add(scanned);
             result.complete(Matches.merge(query, parts));
         });

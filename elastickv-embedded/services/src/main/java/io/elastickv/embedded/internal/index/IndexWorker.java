@@ -59,7 +59,7 @@ final class IndexWorker {
     final long id;
 
     final WatchedFunction function;
-    private final IndexDefinition<?, ?, ?> definition;
+    final IndexDefinition<?, ?, ?> definition;
     private final NodeIndexes.Host host;
     private final AtomicLong freeBacklogBytes;
     private final AtomicBoolean running = new AtomicBoolean();
@@ -94,11 +94,6 @@ final class IndexWorker {
         this.freeBacklogBytes = freeBacklogBytes;
         this.function = new WatchedFunction(definition);
         this.id = host.store().scheduler().randomId();
-    }
-
-    /** Returns whether an equal version on another node proves that the function is the same. */
-    boolean isShared() {
-        return definition.doubt == null;
     }
 
     /** Returns whether the last attempt to index all replicas ran out of memory. */
@@ -246,6 +241,8 @@ final class IndexWorker {
                     if (abandoned) {
                         return;
                     }
+                    // Terms from a changed input stay in the index, even if the input later gets its old value again.
+                    definition.version.mutable().haveChanged();
                 }
                 if ((lacksRoom || !wasComplete)
                         && !isPausing()

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps the indexes that the application has declared on a node, and answers other nodes' queries. Thread-safe. */
 public final class NodeIndexes {
@@ -68,6 +69,7 @@ public final class NodeIndexes {
 
     private final Host host;
     private final Map<IndexId, Declared> byId = new ConcurrentHashMap<>();
+    private final Map<IndexId, Declared> byProof = new ConcurrentHashMap<>();
     private final List<Declared> all = new CopyOnWriteArrayList<>();
     private final AtomicLong freeBacklogBytes = new AtomicLong(IndexWorker.BACKLOG_BYTES);
     private final Semaphore asyncQueries = new Semaphore((int) (MemoryLimits.HERE.pendingBytes() >> 16));
@@ -112,6 +114,10 @@ public final class NodeIndexes {
                 new PeerFunctions(definition),
                 asyncQueries);
         byId.put(definition.id, added);
+        IndexId shared = definition.sharedId();
+        if (shared != null) {
+            byProof.put(shared, added);
+        }
         all.add(added);
         if (!reviewing) {
             reviewing = true;
@@ -126,6 +132,7 @@ public final class NodeIndexes {
     void drop(IndexId id, Declared index) {
         synchronized (this) {
             byId.remove(id, index);
+            byProof.values().remove(index);
             all.remove(index);
         }
         index.worker.drop();
@@ -150,6 +157,12 @@ public final class NodeIndexes {
         }
     }
 
+    /** Returns the index whose function is proven to have the given version, or null if there is none. */
+    private @Nullable Declared sharedAs(IndexId id) {
+        Declared index = byProof.get(id);
+        return index == null || index.worker.definition.sharedId() == null ? null : index;
+    }
+
     private void serve(ByteBuffer payload, Responder responder) {
         int bytes = REQUEST_BYTES + 4 * payload.remaining();
         Request request = Request.decode(payload);
@@ -158,10 +171,11 @@ public final class NodeIndexes {
             responder.reply(ByteWriter.encode(refusal));
             return;
         }
-        Declared index = byId.get(request.index());
+        Declared index = sharedAs(request.index());
         Consumer<Answer> reply = answer -> {
             served.add(-bytes);
-            responder.reply(ByteWriter.encode(answer));
+            boolean hasChanged = index != null && index.worker.definition.sharedId() == null;
+            responder.reply(ByteWriter.encode(hasChanged ? refusal : answer));
         };
         Futures.consume(
                 Futures.guarded(

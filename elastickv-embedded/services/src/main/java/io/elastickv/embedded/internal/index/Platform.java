@@ -136,7 +136,7 @@ final class Platform {
     }
 
     /** The order of an immutable set differs between processes, so its elements must be sorted. */
-    private static @Nullable String describeAll(Collection<?> elements, boolean sorted) {
+    static @Nullable String describeAll(Collection<?> elements, boolean sorted) {
         List<String> texts = new ArrayList<>();
         for (Object element : elements) {
             String text = element == null ? "null" : describe(element);

@@ -11,10 +11,12 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -93,7 +95,7 @@ class FunctionInputsTest {
     private static void assertProvenAndDistinct(Version one, Version same, Version other) {
         assertThat(one.doubt()).isNull();
         assertThat(other.doubt()).isNull();
-        assertThat(one).isEqualTo(same).isNotEqualTo(other);
+        assertThat(one.number()).isEqualTo(same.number()).isNotEqualTo(other.number());
     }
 
     private static Version ofService(Rule rule) {
@@ -136,11 +138,11 @@ class FunctionInputsTest {
     void theDefaultsOfTheJvmCountOnlyIfTheFunctionUsesThem() {
         Locale original = Locale.getDefault(Locale.Category.FORMAT);
         Extractor<String, String> local = text -> String.format("%S", text);
-        List<Version> before = List.of(versionOf(local), versionOf(String::strip));
+        List<Long> before = List.of(versionOf(local).number(), versionOf(String::strip).number());
         try {
             Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("az-AZ"));
-            assertThat(versionOf(local)).isNotEqualTo(before.get(0));
-            assertThat(versionOf(String::strip)).isEqualTo(before.get(1));
+            assertThat(versionOf(local).number()).isNotEqualTo(before.get(0));
+            assertThat(versionOf(String::strip).number()).isEqualTo(before.get(1));
         } finally {
             Locale.setDefault(Locale.Category.FORMAT, original);
         }
@@ -162,6 +164,38 @@ class FunctionInputsTest {
         assertThat(versionOf((Rule rule) -> rule.clean("")).doubt()).contains("unknown implementation");
     }
 
+    private static Injected injected(String suffix) {
+        Injected bean = new Injected();
+        bean.suffix = suffix;
+        return bean;
+    }
+
+    @Test
+    void aMutableFieldIsProvenUntilItChanges() {
+        Injected bean = injected("a");
+        Version version = ofService(bean);
+        Version other = ofService(injected("b"));
+        assertThat(version.proof()).isNotNull().isEqualTo(ofService(injected("a")).proof());
+        assertThat(other.proof()).isNotNull().isNotEqualTo(version.proof());
+        assertThat(other.number()).as("a repeated declaration adds no index").isEqualTo(version.number());
+        assertThat(version.mutable().haveChanged()).isFalse();
+        bean.suffix = "b";
+        assertThat(version.mutable().haveChanged()).isTrue();
+        bean.suffix = "a";
+        assertThat(version.mutable().haveChanged()).isTrue();
+    }
+
+    @Test
+    void aMutableCollectionIsProvenUntilItChanges() {
+        Set<String> words = new HashSet<>(Set.of("a"));
+        Version version = ofWords(words);
+        assertThat(version.proof()).isNotNull().isEqualTo(ofWords(new HashSet<>(words)).proof());
+        assertThat(version.mutable().haveChanged()).isFalse();
+        words.add("b");
+        assertThat(version.mutable().haveChanged()).isTrue();
+        assertThat(ofWords(new TreeSet<>(String.CASE_INSENSITIVE_ORDER)).proof()).isNull();
+    }
+
     static final class Lazy {
         static final String SUFFIX = Objects.requireNonNull(suffix);
     }
@@ -174,6 +208,7 @@ class FunctionInputsTest {
     void aClassIsNotInitializedEarlyIfItsInitializerReadsOtherState() {
         assertThat(versionOf((String text) -> Constants.DIGITS.split(text)).doubt())
                 .isNull();
+        assertThat(versionOf((String text) -> lenient ? text : Constants.DIGITS.split(text)).proof()).isNotNull();
         assertThat(versionOf((String text) -> text + Lazy.SUFFIX).doubt()).contains("suffix");
         suffix = "set later";
         assertThat(Lazy.SUFFIX).isEqualTo("set later");

@@ -131,6 +131,69 @@ class IndexSimulationTest {
         });
     }
 
+    private static final class Settings {
+        String suffix = "";
+
+        MapIndex<String, String, String> declare(ElastickvNode node) {
+            return map(node).index("suffixed", Codecs.utf8(), value -> value + suffix);
+        }
+    }
+
+    @Test
+    void nodesShareAnIndexUntilAMutableSettingChanges() {
+        Scripts.script(life -> {
+            Instance member = life.startSettled(1).get(0);
+            Instance outsider = life.startOutsider(life.database, true);
+            outsider.awaitReady();
+            Settings ofMember = new Settings();
+            Settings ofOutsider = new Settings();
+            member.tell(node -> {
+                map(node).put("first", "a");
+                assertThat(ofMember.declare(node).count()).isOne();
+            });
+            outsider.tell(node -> assertThat(ofOutsider.declare(node).count()).isOne());
+            assertThat(outsider.warnings).noneMatch(line -> line.contains("Queries scan"));
+            ofMember.suffix = "!";
+            String large = "b".repeat(10_000); // This value is too large for the samples that nodes compare.
+            member.tell(node -> map(node).put("second", large));
+            outsider.tell(node ->
+                    assertThat(ofOutsider.declare(node).equalTo(large).keys(9)).containsExactly("second"));
+            assertThat(outsider.warnings).anyMatch(line -> line.contains("Queries scan"));
+        });
+    }
+
+    @Test
+    void aScanForAnUnprovenFunctionOutlastsTheTimeoutWhileItMakesProgress() {
+        Scripts.script(life -> {
+            Instance member = life.startSettled(1).get(0);
+            Instance outsider = life.startOutsider(life.database, true);
+            outsider.awaitReady();
+            String large = "a".repeat(1_000); // The scan leaves this value out, so the query must fetch the value.
+            member.tell(node -> KEYS.forEach(key -> map(node).put(key, large)));
+            outsider.tell(node -> assertThat(slowIndex(outsider, node, 100 * MILLI).list(1_000))
+                    .hasSameSizeAs(KEYS));
+        });
+    }
+
+    @Test
+    void aQueryWithAnUnprovenFunctionDoesNotDependOnTheLocalBuild() {
+        Scripts.script(life -> {
+            Instance member = life.startSettled(3).get(0);
+            life.eventually(() -> assertThat(member.replicas()).allMatch(voters -> voters.size() == 3));
+            member.tell(node -> {
+                KEYS.forEach(key -> map(node).put(key, "a"));
+                assertThat(slowIndex(member, node, 100 * MILLI).count()).isEqualTo(KEYS.size());
+            });
+        });
+    }
+
+    private static MapIndex<String, String, String> slowIndex(Instance caller, ElastickvNode node, long nanos) {
+        return map(node).withTimeout(Duration.ofSeconds(1)).index("slow", Codecs.utf8(), value -> {
+            caller.park(nanos);
+            return System.getProperty("suffix", value);
+        });
+    }
+
     @Test
     void aFunctionThatHangsFailsQueriesUntilItsEntryIsReplaced() {
         Scripts.script(life -> {
