@@ -89,7 +89,7 @@ public interface MapIndex<K, V, T> extends Iterable<Map.Entry<K, V>> {
 
         /**
          * Returns a function with a stated version. Use this method if the terms depend on mutable settings, on the
-         * configuration of the codecs or on subclasses of the values, or if different applications share an index.
+         * configuration of a serializer or on subclasses of the values, or if different applications share an index.
          *
          * @param <V> the type of the values
          * @param <R> the type of the result

@@ -119,13 +119,12 @@ final class ClassCode {
 
         @Override
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            Use use =
-                    switch (opcode) {
-                        case Opcodes.INVOKEVIRTUAL -> Use.VIRTUAL;
-                        case Opcodes.INVOKESPECIAL -> Use.SPECIAL;
-                        case Opcodes.INVOKESTATIC -> Use.STATIC;
-                        default -> Use.INTERFACE;
-                    };
+            Use use = switch (opcode) {
+                case Opcodes.INVOKEVIRTUAL -> Use.VIRTUAL;
+                case Opcodes.INVOKESPECIAL -> Use.SPECIAL;
+                case Opcodes.INVOKESTATIC -> Use.STATIC;
+                default -> Use.INTERFACE;
+            };
             found.add(new Reference(use, owner, name, descriptor));
         }
 
@@ -148,8 +147,8 @@ final class ClassCode {
         }
 
         private void add(Handle handle) {
-            found.add(
-                    new Reference(Use.ofHandle(handle.getTag()), handle.getOwner(), handle.getName(), handle.getDesc()));
+            found.add(new Reference(
+                    Use.ofHandle(handle.getTag()), handle.getOwner(), handle.getName(), handle.getDesc()));
         }
     }
 }

@@ -96,7 +96,11 @@ final class FunctionInputs {
      * @param mutable receives the inputs that can change
      */
     static SortedSet<String> of(
-            Class<?> functionClass, List<SerializedLambda> lambdas, List<Object> objects, Set<String> hashedClasses, MutableInputs mutable)
+            Class<?> functionClass,
+            List<SerializedLambda> lambdas,
+            List<Object> objects,
+            Set<String> hashedClasses,
+            MutableInputs mutable)
             throws Unknown {
         FunctionInputs search = new FunctionInputs(functionClass, hashedClasses, mutable, true);
         try {
@@ -104,8 +108,10 @@ final class FunctionInputs {
                 search.addLambda("lambda " + i, lambdas.get(i));
             }
             for (int i = 0; i < objects.size(); i++) {
+                Class<?> type = objects.get(i).getClass();
                 search.addValue("object " + i, objects.get(i));
-                search.addInstanceOf(objects.get(i).getClass());
+                search.addInstanceOf(type);
+                search.inputs.remove("object " + i + " = " + type.getName()); // The caller has hashed the class.
             }
             search.run();
         } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
@@ -400,8 +406,7 @@ final class FunctionInputs {
                 }
                 byte[] file = in.readAllBytes();
                 code = new Code(
-                        HexFormat.of().formatHex(FunctionVersion.newDigest().digest(file)),
-                        ClassCode.methodsOf(file));
+                        HexFormat.of().formatHex(FunctionVersion.newDigest().digest(file)), ClassCode.methodsOf(file));
             }
             CODE.get(functionClass).put(name, code);
         }

@@ -29,6 +29,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,8 @@ final class FunctionVersion extends ObjectOutputStream {
     record Version(
             long number, @Nullable String doubt, @Nullable Long proof, MutableInputs mutable, boolean hasInputs) {}
 
-    private record Classes(byte[] hash, Set<String> names, @Nullable String unreadable) {}
+    private record Classes(
+            byte[] hash, Set<String> names, @Nullable String unreadable) {}
 
     /** The hashes of classes by name, for each class of function. The values refer to no class of the application. */
     private static final ClassValue<Map<Set<String>, Classes>> HASHES = new ClassValue<>() {
@@ -97,7 +99,9 @@ final class FunctionVersion extends ObjectOutputStream {
         Class<?> type = function.getClass();
         List<Object> objects = new ArrayList<>(type.isHidden() ? List.of() : List.of(function));
         writeObject(function);
-        writeCodec(values, new ArrayList<>());
+        writeCodec(values, objects);
+        // A mapper cannot be inspected. Distrusting it for values would make most applications scan for each query.
+        objects.removeIf(FunctionVersion::hasOwnMapper);
         writeCodec(terms, objects);
         writeChars(values.typeName() + " " + terms.typeName());
         Classes classes =
@@ -110,6 +114,9 @@ final class FunctionVersion extends ObjectOutputStream {
             if (classes.unreadable != null) {
                 throw new FunctionInputs.Unknown(
                         "uses the class " + classes.unreadable + ", whose file is too new or malformed");
+            }
+            if (objects.stream().anyMatch(FunctionVersion::hasOwnMapper)) {
+                throw new FunctionInputs.Unknown("has a codec for terms with the application's own ObjectMapper");
             }
             MutableInputs mutable = new MutableInputs();
             String inputs = FunctionInputs.of(type, lambdas, objects, classes.names, mutable).stream()
@@ -126,7 +133,7 @@ final class FunctionVersion extends ObjectOutputStream {
     /**
      * Describes a codec. The library's codecs are searched for the application's codecs, classes and lambdas.
      *
-     * @param stateful receives the application's codecs and lambdas that have fields
+     * @param stateful receives the parts whose results may depend on settings
      */
     private void writeCodec(@Nullable Object part, List<Object> stateful) throws IOException, IllegalAccessException {
         if (part instanceof Object[] array) {
@@ -147,13 +154,25 @@ final class FunctionVersion extends ObjectOutputStream {
                         writeCodec(field.get(part), stateful);
                     }
                 }
-            } else if ((part instanceof Codec<?> || type.isHidden())
-                    && !Platform.contains(type)
-                    && !type.getPackageName().equals("io.elastickv.codecs")
-                    && type.getDeclaredFields().length > 0) {
+            } else if (mayHaveSettings(part)) {
                 stateful.add(part);
             }
         }
+    }
+
+    private static boolean mayHaveSettings(Object part) {
+        Class<?> type = part.getClass();
+        if (Platform.contains(type) || type.getPackageName().equals("io.elastickv.codecs")) {
+            return hasOwnMapper(part);
+        }
+        // Nothing tells which method a plain lambda runs, so only its captured values can be noticed.
+        return type.isHidden()
+                ? type.getDeclaredFields().length > 0
+                : part instanceof Codec<?> || part instanceof Function<?, ?>;
+    }
+
+    private static boolean hasOwnMapper(Object codec) {
+        return codec.getClass().getName().equals("io.elastickv.codecs.JsonCodec");
     }
 
     /** Includes a class in the hash, or the class that contains a lambda, and returns the name of that class. */

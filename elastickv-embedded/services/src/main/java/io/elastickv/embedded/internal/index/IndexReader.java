@@ -66,7 +66,8 @@ final class IndexReader<K, V> {
                 : completedFuture(true);
         return filled.thenCompose(done -> {
             // The scan for a function with inputs may have outlasted the timeout.
-            Chunk chunk = new Chunk(store, wanted, definition.version.hasInputs() ? store.deadlineNanos() : deadlineNanos);
+            Chunk chunk =
+                    new Chunk(store, wanted, definition.version.hasInputs() ? store.deadlineNanos() : deadlineNanos);
             chunk.fill();
             return chunk.result;
         });

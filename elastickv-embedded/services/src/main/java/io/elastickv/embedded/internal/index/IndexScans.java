@@ -102,8 +102,8 @@ final class IndexScans extends Batcher<IndexScans.Waiting, List<IndexScans.Waiti
     }
 
     /**
-     * Fails a query after its timeout. A function with inputs may have to scan in a healthy cluster, where release 0.5.0
-     * used an index. Such a query therefore fails only if the scans make no progress.
+     * Fails a query after its timeout. A function with inputs may have to scan in a healthy cluster, where release
+     * 0.5.0 used an index. Such a query therefore fails only if the scans make no progress.
      */
     private void watch(Waiting waiting, long nanos) {
         long before = progress.get();

@@ -235,7 +235,8 @@ final class IndexSearch {
             }
         }
         List<SlotRange> slots = open.stream().map(shard -> shard.shard.slots()).toList();
-        long nanos = index.worker().definition.version.hasInputs() ? store.timeout().toNanos() : leftNanos();
+        long nanos =
+                index.worker().definition.version.hasInputs() ? store.timeout().toNanos() : leftNanos();
         then(index.scans().scan(query, slots, unchecked, nanos), scanned -> {
             parts.add(scanned);
             result.complete(Matches.merge(query, parts));

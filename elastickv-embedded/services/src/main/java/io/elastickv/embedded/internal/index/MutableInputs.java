@@ -46,7 +46,8 @@ final class MutableInputs {
     Object addField(Field field, @Nullable Object holder) throws IllegalAccessException {
         Object value = field.get(holder);
         add(
-                "reads the field " + field.getDeclaringClass().getName() + "." + field.getName() + ", which is not final",
+                "reads the field " + field.getDeclaringClass().getName() + "." + field.getName()
+                        + ", which is not final",
                 () -> isSame(value, field.get(holder)));
         return value;
     }

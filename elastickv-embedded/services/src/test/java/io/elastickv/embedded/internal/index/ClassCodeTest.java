@@ -39,7 +39,9 @@ class ClassCodeTest {
                 .distinct()
                 .toList();
         assertThat(shown).hasSizeGreaterThan(50);
-        assertThat(ClassCode.methodsOf(fileOf(type)).values().stream().flatMap(List::stream).map(Reference::signature))
+        assertThat(ClassCode.methodsOf(fileOf(type)).values().stream()
+                        .flatMap(List::stream)
+                        .map(Reference::signature))
                 .containsAll(shown);
     }
 }

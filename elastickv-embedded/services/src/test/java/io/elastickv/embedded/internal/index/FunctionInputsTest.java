@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.MapIndex.Extractor;
@@ -17,10 +18,14 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FunctionInputsTest {
 
@@ -138,7 +143,8 @@ class FunctionInputsTest {
     void theDefaultsOfTheJvmCountOnlyIfTheFunctionUsesThem() {
         Locale original = Locale.getDefault(Locale.Category.FORMAT);
         Extractor<String, String> local = text -> String.format("%S", text);
-        List<Long> before = List.of(versionOf(local).number(), versionOf(String::strip).number());
+        List<Long> before =
+                List.of(versionOf(local).number(), versionOf(String::strip).number());
         try {
             Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("az-AZ"));
             assertThat(versionOf(local).number()).isNotEqualTo(before.get(0));
@@ -175,7 +181,9 @@ class FunctionInputsTest {
         Injected bean = injected("a");
         Version version = ofService(bean);
         Version other = ofService(injected("b"));
-        assertThat(version.proof()).isNotNull().isEqualTo(ofService(injected("a")).proof());
+        assertThat(version.proof())
+                .isNotNull()
+                .isEqualTo(ofService(injected("a")).proof());
         assertThat(other.proof()).isNotNull().isNotEqualTo(version.proof());
         assertThat(other.number()).as("a repeated declaration adds no index").isEqualTo(version.number());
         assertThat(version.mutable().haveChanged()).isFalse();
@@ -189,11 +197,14 @@ class FunctionInputsTest {
     void aMutableCollectionIsProvenUntilItChanges() {
         Set<String> words = new HashSet<>(Set.of("a"));
         Version version = ofWords(words);
-        assertThat(version.proof()).isNotNull().isEqualTo(ofWords(new HashSet<>(words)).proof());
+        assertThat(version.proof())
+                .isNotNull()
+                .isEqualTo(ofWords(new HashSet<>(words)).proof());
         assertThat(version.mutable().haveChanged()).isFalse();
         words.add("b");
         assertThat(version.mutable().haveChanged()).isTrue();
-        assertThat(ofWords(new TreeSet<>(String.CASE_INSENSITIVE_ORDER)).proof()).isNull();
+        assertThat(ofWords(new TreeSet<>(String.CASE_INSENSITIVE_ORDER)).proof())
+                .isNull();
     }
 
     static final class Lazy {
@@ -208,7 +219,9 @@ class FunctionInputsTest {
     void aClassIsNotInitializedEarlyIfItsInitializerReadsOtherState() {
         assertThat(versionOf((String text) -> Constants.DIGITS.split(text)).doubt())
                 .isNull();
-        assertThat(versionOf((String text) -> lenient ? text : Constants.DIGITS.split(text)).proof()).isNotNull();
+        assertThat(versionOf((String text) -> lenient ? text : Constants.DIGITS.split(text))
+                        .proof())
+                .isNotNull();
         assertThat(versionOf((String text) -> text + Lazy.SUFFIX).doubt()).contains("suffix");
         suffix = "set later";
         assertThat(Lazy.SUFFIX).isEqualTo("set later");
@@ -242,6 +255,59 @@ class FunctionInputsTest {
     void aFieldThatTheFunctionDoesNotReadDoesNotCount() {
         assertProvenAndDistinct(
                 ofSettings(new Settings(1, "a")), ofSettings(new Settings(1, "b")), ofSettings(new Settings(2, "a")));
+    }
+
+    static class Trimming implements Codec<String> {
+        private final int length;
+
+        Trimming(int length) {
+            this.length = length;
+        }
+
+        @Override
+        public Bytes encode(String text) {
+            return Bytes.utf8(text.substring(length));
+        }
+
+        @Override
+        public String decode(Bytes bytes) {
+            return bytes.toUtf8().substring(length);
+        }
+    }
+
+    static final class Inheriting extends Trimming {
+        Inheriting(int length) {
+            super(length);
+        }
+    }
+
+    static final class Configured implements Codec<String> {
+        @Override
+        public Bytes encode(String text) {
+            return Bytes.utf8(text + System.getProperty("suffix"));
+        }
+
+        @Override
+        public String decode(Bytes bytes) {
+            return bytes.toUtf8() + System.getProperty("suffix");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theSettingsOfACodecCount(boolean isForValues) {
+        Function<Codec<String>, Version> version = codec -> FunctionVersion.of(
+                String::valueOf, false, isForValues ? codec : Codecs.utf8(), isForValues ? Codecs.utf8() : codec);
+        List<IntFunction<Codec<String>>> codecs = List.of(
+                Trimming::new,
+                Inheriting::new,
+                length -> Codecs.withoutHashTag(new Inheriting(length)),
+                length -> OrderedCodecs.mapped(String.class, OrderedCodecs.string(), new Cut(length), new Cut(length)));
+        for (IntFunction<Codec<String>> codec : codecs) {
+            assertProvenAndDistinct(
+                    version.apply(codec.apply(1)), version.apply(codec.apply(1)), version.apply(codec.apply(2)));
+        }
+        assertThat(version.apply(new Configured()).proof()).isNull();
     }
 
     @Test

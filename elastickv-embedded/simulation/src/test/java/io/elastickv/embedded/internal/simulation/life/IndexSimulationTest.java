@@ -170,8 +170,9 @@ class IndexSimulationTest {
             outsider.awaitReady();
             String large = "a".repeat(1_000); // The scan leaves this value out, so the query must fetch the value.
             member.tell(node -> KEYS.forEach(key -> map(node).put(key, large)));
-            outsider.tell(node -> assertThat(slowIndex(outsider, node, 100 * MILLI).list(1_000))
-                    .hasSameSizeAs(KEYS));
+            outsider.tell(
+                    node -> assertThat(slowIndex(outsider, node, 100 * MILLI).list(1_000))
+                            .hasSameSizeAs(KEYS));
         });
     }
 
