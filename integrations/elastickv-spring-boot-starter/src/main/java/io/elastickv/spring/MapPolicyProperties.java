@@ -4,6 +4,8 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.internal.shared.BorrowedPolicies;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +22,8 @@ import org.springframework.core.env.Environment;
  *
  * <p>A map borrows the properties of a name with another spelling only while no map has exactly that name. A map exists
  * if the application has opened it or the cluster stores entries of it. The cluster also stores a borrowed policy, so
- * this class removes the policy again when the other map turns out to exist.
+ * this class removes the policy again when the other map turns out to exist. An equal policy that the application has
+ * set itself stays.
  */
 final class MapPolicyProperties implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MapPolicyProperties.class);
@@ -82,7 +85,16 @@ final class MapPolicyProperties implements AutoCloseable {
         if (retries == null && hasWork()) {
             checkOrRetry();
         }
-        return maps.open(name).map(MapProperties::toPolicy);
+        boolean borrows = maps.borrows(name);
+        Optional<MapPolicy> policy = maps.open(name).map(MapProperties::toPolicy);
+        if (borrows) {
+            borrowedPolicies().ifPresent(stored -> stored.borrowing(name));
+        }
+        return policy;
+    }
+
+    private Optional<BorrowedPolicies> borrowedPolicies() {
+        return Optional.ofNullable(node).flatMap(NodeInternals::find).flatMap(NodeInternals::borrowedPolicies);
     }
 
     private boolean hasWork() {
@@ -147,8 +159,18 @@ final class MapPolicyProperties implements AutoCloseable {
                 .or(() -> defaultPolicy)
                 .orElse(MapPolicy.none());
         MapPolicy present = map.policy();
-        if (!present.equals(own) && maps.find(name).map(MapProperties::toPolicy).equals(Optional.of(present))) {
-            map.setPolicy(own);
+        if (present.equals(own) || !maps.find(name).map(MapProperties::toPolicy).equals(Optional.of(present))) {
+            return;
+        }
+        borrowedPolicies().ifPresent(stored -> stored.replaceBorrowed(name, own, TIMEOUT));
+        if (map.policy().equals(present)) {
+            LOG.warn(
+                    "The map \"{}\" keeps its policy, which equals the properties for a similar name. Either the"
+                            + " application has set that policy, or release 0.5.0 has taken it from those properties."
+                            + " To remove the policy, set elastickv.maps[{}].time-to-live=0.",
+                    name,
+                    name);
+        } else {
             LOG.warn(
                     "The map \"{}\" no longer has the policy from the properties for a similar name, because a map with"
                             + " exactly that name exists. An entry that has received an expiry keeps it until its next"

@@ -10,13 +10,19 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MapPolicy;
+import io.elastickv.api.ScanCursor;
 import io.elastickv.embedded.FreePorts;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -30,6 +36,8 @@ import org.springframework.context.ApplicationContext;
 
 @Timeout(180)
 class NodeLauncherIT {
+    private static final MapPolicy HOUR = MapPolicy.none().withTimeToLive(Duration.ofHours(1));
+
     private static final Bytes KEY = Bytes.utf8("key");
     private static final String IN_A_TEST = SpringBootTestContextBootstrapper.class.getName() + "=true";
 
@@ -90,29 +98,59 @@ class NodeLauncherIT {
                         "elastickv.maps.api_keys.max-size=5",
                         "elastickv.await-cluster=60s")
                 .run(context -> {
-                    MapPolicy hour = MapPolicy.none().withTimeToLive(Duration.ofHours(1));
                     var map = map(context, "api-keys");
                     await().atMost(Duration.ofSeconds(60))
                             .until(() -> !map.policy().equals(MapPolicy.none()));
-                    assertThat(map.policy()).isEqualTo(hour);
+                    assertThat(map.policy()).isEqualTo(HOUR);
                 });
+    }
+
+    /** The node applies the policies from its settings at once, but stores them in the background. */
+    private static boolean hasStoredPolicy(ApplicationContext context, String map) {
+        NodeInternals internals = NodeInternals.of(context.getBean(ElastickvNode.class));
+        return internals.scan(HiddenKeys.SETTING, ScanCursor.START, 100).join().keys().stream()
+                .flatMap(key -> internals.directStore().get(key).join().stream())
+                .anyMatch(table -> new String(table.value().toByteArray(), StandardCharsets.ISO_8859_1).contains(map));
     }
 
     @Test
     void aStoredMapKeepsItsPropertiesToItselfWithoutBeingOpened() {
-        MapPolicy hour = MapPolicy.none().withTimeToLive(Duration.ofHours(1));
-        configured("a").run(context -> {
-            map(context, "api-keys").put("k", "v");
-            map(context, "api_keys").setPolicy(hour);
-            map(context, "API-keys").setPolicy(hour.withMaxSize(5));
+        var application = configured("a").withPropertyValues("elastickv.await-cluster=60s");
+        var withProperty = application.withPropertyValues("elastickv.maps.api-keys.time-to-live=1h");
+        withProperty.run(context -> {
+            assertThat(putExpires(context, map(context, "api_keys"))).isTrue();
+            await().atMost(Duration.ofSeconds(60)).until(() -> hasStoredPolicy(context, "api_keys"));
         });
+        application.run(context -> {
+            assertThat(map(context, "api_keys").policy()).isEqualTo(HOUR);
+            map(context, "api-keys").put("k", "v");
+            map(context, "API-keys").setPolicy(HOUR);
+        });
+        withProperty.run(context -> {
+            var similar = map(context, "api_keys");
+            await().atMost(Duration.ofSeconds(60)).until(() -> !putExpires(context, similar));
+            assertThat(putExpires(context, map(context, "apiKeys"))).isFalse();
+            assertThat(map(context, "API-keys").policy()).isEqualTo(HOUR);
+        });
+    }
+
+    @Test
+    void aMapKeepsAPolicyThatTheApplicationHasSetAlthoughItEqualsTheBorrowedOne() {
+        ElastickvCustomizer policies = builder -> builder.mapPolicy("apiKeys", HOUR)
+                .mapPolicies(name -> Optional.of(HOUR).filter(any -> name.equals("API_KEYS")));
         configured("a")
-                .withPropertyValues("elastickv.maps.api-keys.time-to-live=1h")
+                .withPropertyValues("elastickv.maps.api-keys.time-to-live=1h", "elastickv.await-cluster=60s")
+                .withBean(ElastickvCustomizer.class, () -> policies)
                 .run(context -> {
-                    var similar = map(context, "api_keys");
-                    await().atMost(Duration.ofSeconds(60)).until(() -> !putExpires(context, similar));
-                    assertThat(putExpires(context, map(context, "apiKeys"))).isFalse();
-                    assertThat(map(context, "API-keys").policy()).isEqualTo(hour.withMaxSize(5));
+                    List<String> own = List.of("api_keys", "apiKeys", "API_KEYS");
+                    own.forEach(name -> map(context, name).put("k", "v"));
+                    map(context, "api_keys").setPolicy(HOUR);
+                    var borrowing = map(context, "Api-Keys");
+
+                    map(context, "api-keys");
+                    await().atMost(Duration.ofSeconds(60)).until(() -> !putExpires(context, borrowing));
+                    own.forEach(name ->
+                            assertThat(map(context, name).policy()).as(name).isEqualTo(HOUR));
                 });
     }
 

@@ -214,7 +214,7 @@ public final class NodeServices {
                 context.threads().callbacks(),
                 callbacks.executor());
         this.sets = new Sets(store, nodeFunctions);
-        this.internals = new StoreInternals(store, nodeFunctions, expiryChecks);
+        this.internals = new StoreInternals(store, nodeFunctions, expiryChecks, policyUpdates);
         this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), application.handlers());
         this.inventory = new Inventory(
                 store,

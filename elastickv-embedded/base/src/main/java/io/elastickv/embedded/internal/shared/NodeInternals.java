@@ -76,6 +76,9 @@ public interface NodeInternals {
     /** Returns the node's queue for extending the expiry of entries that were read. */
     Optional<ExpiryChecks> expiryChecks();
 
+    /** Returns the node's record of the map policies that are borrowed. */
+    Optional<BorrowedPolicies> borrowedPolicies();
+
     /** The operations of a transaction that only this project's modules use. */
     interface InternalTransaction {
         /** See {@link NodeInternals#allowOnFullNode}. */

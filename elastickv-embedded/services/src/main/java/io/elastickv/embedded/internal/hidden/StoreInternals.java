@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.client.call.ScanCalls;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.function.NodeFunctions;
+import io.elastickv.embedded.internal.shared.BorrowedPolicies;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.ExpiryChecks;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
@@ -34,16 +35,27 @@ public final class StoreInternals implements NodeInternals, SlotScans {
     private final NodeFunctions functions;
     private final ChangeWaits waits;
     private final @Nullable ExpiryChecks expiryChecks;
+    private final @Nullable BorrowedPolicies borrowedPolicies;
 
     public StoreInternals(Store store, NodeFunctions functions) {
-        this(store, functions, null);
+        this(store, functions, null, null);
     }
 
-    public StoreInternals(Store store, NodeFunctions functions, @Nullable ExpiryChecks expiryChecks) {
+    public StoreInternals(
+            Store store,
+            NodeFunctions functions,
+            @Nullable ExpiryChecks expiryChecks,
+            @Nullable BorrowedPolicies borrowedPolicies) {
+        this.borrowedPolicies = borrowedPolicies;
         this.expiryChecks = expiryChecks;
         this.store = store;
         this.functions = functions;
         this.waits = new ChangeWaits(store);
+    }
+
+    @Override
+    public Optional<BorrowedPolicies> borrowedPolicies() {
+        return Optional.ofNullable(borrowedPolicies);
     }
 
     @Override

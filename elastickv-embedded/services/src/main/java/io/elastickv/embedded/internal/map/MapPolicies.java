@@ -47,6 +47,16 @@ public final class MapPolicies {
 
     private static final long LEAST_TIMEOUT_NANOS = 500_000_000L;
 
+    /** The origin of a change to the stored table. */
+    enum Change {
+        /** The policies from the builder. */
+        SETTINGS,
+        /** A call of {@code setPolicy}. */
+        CALL,
+        /** The replacement of a borrowed policy, which leaves any other policy in place. */
+        END_OF_BORROWING
+    }
+
     private final Store store;
     private final SizeBounds bounds;
     final IdleExpiry idleExpiry;
@@ -68,6 +78,9 @@ public final class MapPolicies {
 
     /** The maps that the builder has named. */
     private final Set<String> mapsInSettings = ConcurrentHashMap.newKeySet();
+
+    /** The maps whose policies from the builder are meant for a similar name. */
+    private final Set<String> borrowing = ConcurrentHashMap.newKeySet();
 
     /** Is incomplete while the rules may be outdated. If a load fails, the future fails and is replaced. */
     private volatile CompletableFuture<Boolean> upToDate = new CompletableFuture<>();
@@ -111,6 +124,20 @@ public final class MapPolicies {
             mapsInSettings.add(map);
             configured.put(map, policy);
             invalidate();
+        }
+    }
+
+    /** Marks the policy that {@link #configure} is about to add as borrowed. */
+    void borrowing(String map) {
+        if (!mapsInSettings.contains(map)) {
+            borrowing.add(map);
+        }
+    }
+
+    /** Keeps this node from storing a borrowed policy that is not stored yet. */
+    void dropBorrowed(String map) {
+        if (borrowing.contains(map)) {
+            configured.remove(map);
         }
     }
 
@@ -211,19 +238,23 @@ public final class MapPolicies {
     }
 
     /** Returns a stored table with new policies for some maps. */
-    Bytes changed(@Nullable Bytes stored, Map<String, MapPolicy> changes) {
+    Bytes changed(@Nullable Bytes stored, Map<String, MapPolicy> changes, Change origin) {
         PolicyTable result = repaired(stored);
         boolean hasDefault = !configured
                 .getOrDefault(DEFAULT, result.defaultPolicy(clusterId.get()))
                 .equals(MapPolicy.none());
         changes.forEach((map, policy) -> {
+            if (origin == Change.END_OF_BORROWING && (result.hasOwnPolicy(map) || configured.containsKey(map))) {
+                return;
+            }
+            boolean borrowed = origin == Change.SETTINGS && borrowing.contains(map);
             boolean inSettings = mapsInSettings.contains(map);
             // The revision keeps an import or an older node from putting the map under the default again.
             boolean optsOut = hasDefault && !inSettings && policy.equals(MapPolicy.none());
             if (optsOut) {
                 result.checkRoomForRevision(map);
             }
-            result.change(map, policy, inSettings || optsOut, clusterId.get(), idleExpiry.wallMillis());
+            result.change(map, policy, inSettings || optsOut, borrowed, clusterId.get(), idleExpiry.wallMillis());
         });
         if (hasDefault) {
             exempt.forEach(result::exempt);

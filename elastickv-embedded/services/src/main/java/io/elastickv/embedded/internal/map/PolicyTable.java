@@ -33,8 +33,11 @@ final class PolicyTable {
     /** Starts the name of a row that holds a revision. Nodes of cluster version 5 keep the row as an unused policy. */
     private static final String REVISION = "\0revision:";
 
-    /** @param cluster a positive hash of the cluster's ID, because the numbers of two clusters are not comparable */
-    private record Revision(long cluster, long number) {}
+    /**
+     * @param cluster a positive hash of the cluster's ID, because the numbers of two clusters are not comparable
+     * @param borrowed whether the policy comes from the properties for a similar name. Older nodes drop this mark.
+     */
+    private record Revision(long cluster, long number, boolean borrowed) {}
 
     private final SortedMap<String, MapPolicy> policies = new TreeMap<>();
     private final SortedMap<String, Revision> revisions = new TreeMap<>();
@@ -63,7 +66,7 @@ final class PolicyTable {
     }
 
     /** Changes a policy deliberately. The time orders the changes even if the earlier revision was deleted. */
-    void change(String map, MapPolicy policy, boolean inSettings, String clusterId, long wallMillis) {
+    void change(String map, MapPolicy policy, boolean inSettings, boolean borrowed, String clusterId, long wallMillis) {
         if (policy.equals(MapPolicy.none())) {
             policies.remove(map);
             exempt(map);
@@ -72,10 +75,18 @@ final class PolicyTable {
         }
         Revision before = revisions.get(map);
         if (inSettings || (before != null && before.cluster == hash(clusterId))) {
-            revisions.put(
-                    map, new Revision(hash(clusterId), Math.max(wallMillis, before == null ? 1 : before.number + 1)));
+            long number = Math.max(wallMillis, before == null ? 1 : before.number + 1);
+            revisions.put(map, new Revision(hash(clusterId), number, borrowed));
+        } else if (before != null) {
+            revisions.put(map, new Revision(before.cluster, before.number, false));
         }
         checkSize();
+    }
+
+    /** Returns whether the table has an entry for a map, other than a borrowed policy. */
+    boolean hasOwnPolicy(String map) {
+        Revision revision = revisions.get(map);
+        return revision == null ? policies.containsKey(map) : !revision.borrowed;
     }
 
     /** Returns the default policy. One that was imported from another cluster must not delete this cluster's data. */
@@ -121,7 +132,7 @@ final class PolicyTable {
                     && stored.cluster == cluster
                     && (kept.cluster != cluster || stored.number >= kept.number);
             if (!current && (kept.cluster == cluster || ownSettings.contains(map))) {
-                revisions.put(map, new Revision(cluster, kept.number));
+                revisions.put(map, new Revision(cluster, kept.number, kept.borrowed));
                 policies.put(map, known.policies.getOrDefault(map, MapPolicy.none()));
             }
         });
@@ -141,7 +152,7 @@ final class PolicyTable {
             out.putByte(FORMAT);
             withRevisions.forEach((map, revision) -> out.putText(REVISION + map)
                     .putVarint(revision.cluster)
-                    .putVarint(0)
+                    .putVarint(revision.borrowed ? 1 : 0)
                     .putVarint(revision.number));
             policies.forEach((map, policy) -> {
                 if (!policy.equals(MapPolicy.none()) || (withMarks && !revisions.containsKey(map))) {
@@ -180,7 +191,7 @@ final class PolicyTable {
 
     private void addRow(String name, long first, long second, long third) {
         if (name.startsWith(REVISION)) {
-            revisions.put(name.substring(REVISION.length()), new Revision(first, third));
+            revisions.put(name.substring(REVISION.length()), new Revision(first, third, second == 1));
         } else {
             policies.put(name, policy(first, second, third));
         }

@@ -11,11 +11,14 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.map.MapPolicies.Change;
+import io.elastickv.embedded.internal.shared.BorrowedPolicies;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +31,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /** Changes the stored {@link PolicyTable}, and keeps the {@link MapPolicies} of all nodes up to date. Thread-safe. */
-public final class PolicyUpdates {
+public final class PolicyUpdates implements BorrowedPolicies {
     public static final long CHECK_MILLIS = 1_000;
 
     private static final long ANSWER_NANOS = 2_000_000_000L;
@@ -82,12 +85,29 @@ public final class PolicyUpdates {
         long deadlineNanos = caller.deadlineNanos();
         return caller.whenActive(ClusterFeature.MAP_POLICIES).thenCompose(active -> {
             policies.configured.remove(map);
-            return write(new HashMap<>(Map.of(map, policy)), deadlineNanos);
+            return write(new HashMap<>(Map.of(map, policy)), Change.CALL, deadlineNanos);
         });
     }
 
+    @Override
+    public void borrowing(String map) {
+        policies.borrowing(map);
+    }
+
+    @Override
+    public void replaceBorrowed(String map, MapPolicy policy, Duration timeout) {
+        Store caller = store.withTimeout(timeout);
+        long deadlineNanos = caller.deadlineNanos();
+        caller.await(
+                true,
+                here -> here.whenActive(ClusterFeature.MAP_POLICIES).thenCompose(active -> {
+                    policies.dropBorrowed(map);
+                    return write(new HashMap<>(Map.of(map, policy)), Change.END_OF_BORROWING, deadlineNanos);
+                }));
+    }
+
     /** Writes all copies of the table. Removes the stored policies from {@code changes}. */
-    private CompletableFuture<Boolean> write(Map<String, MapPolicy> changes, long deadlineNanos) {
+    private CompletableFuture<Boolean> write(Map<String, MapPolicy> changes, Change origin, long deadlineNanos) {
         List<Bytes> keys = IntStream.range(0, PolicyTable.COPIES)
                 .mapToObj(PolicyTable::key)
                 .toList();
@@ -106,7 +126,7 @@ public final class PolicyUpdates {
                     // A map that is opened meanwhile adds a change, which the next check stores.
                     Map<String, MapPolicy> listed = new HashMap<>(changes);
                     listed.keySet().retainAll(maps);
-                    Bytes table = policies.changed(stored, listed);
+                    Bytes table = policies.changed(stored, listed, origin);
                     keys.forEach(key -> transaction.put(key, table));
                     return table;
                 })
@@ -128,7 +148,7 @@ public final class PolicyUpdates {
         long deadlineNanos = store.deadlineNanos();
         CompletableFuture<Boolean> announced = policies.table() == null
                 ? announce(deadlineNanos)
-                : write(new HashMap<>(), deadlineNanos)
+                : write(new HashMap<>(), Change.CALL, deadlineNanos)
                         .exceptionallyCompose(failure -> announce(store.deadlineNanos()));
         Futures.ignore(
                 announced
@@ -162,8 +182,9 @@ public final class PolicyUpdates {
                     : store.whenActive(ClusterFeature.MAP_POLICIES);
             Futures.ignore(
                     needsWrite
-                            .thenCompose(
-                                    needed -> needed ? write(policies.configured, store.deadlineNanos()) : needsWrite)
+                            .thenCompose(needed -> needed
+                                    ? write(policies.configured, Change.SETTINGS, store.deadlineNanos())
+                                    : needsWrite)
                             .whenComplete((written, failure) -> checking.set(false)),
                     "storing the map policies");
         }
