@@ -34,11 +34,10 @@ final class CacheLimits {
 
     final OpenCache eviction;
 
-    CacheLimits(
-            ElastickvNode node, String map, MapPolicy policy, Optional<Boolean> evictable, boolean hasExpiryPolicy) {
+    CacheLimits(ElastickvNode node, String map, CachePolicies.Settings settings, boolean hasExpiryPolicy) {
         this.node = node;
         this.map = map;
-        this.policy = policy;
+        this.policy = settings.policy();
         expiry = hasExpiryPolicy || !CacheRoom.isCache(map)
                 ? null
                 : Stream.concat(policy.timeToLive().stream(), policy.timeToIdle().map(IdleExpiry::lifetime).stream())
@@ -46,7 +45,7 @@ final class CacheLimits {
                         .map(Expiry::after)
                         .orElse(null);
         idle = expiry != null && policy.timeToIdle().isPresent() ? new IdleExpiry(node) : null;
-        eviction = CacheRoom.of(node).open(map, evictable);
+        eviction = CacheRoom.of(node).open(map, settings.evictable());
     }
 
     /** Returns whether a plain put over the given value, or over none, stores state. */

@@ -1,6 +1,7 @@
 package io.elastickv.jcache;
 
 import io.elastickv.api.MapPolicy;
+import io.elastickv.embedded.internal.shared.ChangingSettings;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.HashMap;
@@ -9,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.function.Function;
 import javax.cache.CacheException;
+import org.jspecify.annotations.Nullable;
 
 /** Parses the properties that set the expiry, the size and the eviction of a manager's caches. Immutable. */
 final class CachePolicies {
@@ -23,9 +24,12 @@ final class CachePolicies {
      */
     private static final String LOOKUP = ALL + "caches";
 
+    private static final Properties NOTHING_LOOKED_UP = new Properties();
+
     private static final List<String> SETTINGS = List.of("time-to-live", "time-to-idle", "max-size", "evictable");
 
-    private record Settings(MapPolicy policy, Optional<Boolean> evictable) {
+    /** @param evictable whether all entries or none may be evicted for memory, or empty if no property says so */
+    record Settings(MapPolicy policy, Optional<Boolean> evictable) {
         static final Settings NONE = new Settings(MapPolicy.none(), Optional.empty());
 
         Settings with(MapPolicy changed) {
@@ -35,15 +39,15 @@ final class CachePolicies {
 
     private final Map<String, String> inherited;
     private final Map<String, String> own;
-    private final Function<String, Properties> lookup;
+    private final @Nullable ChangingSettings<Properties> lookup;
 
     @SuppressWarnings("unchecked") // Properties cannot express the type of the function.
     CachePolicies(Properties inherited, Properties own) {
         this.inherited = normalize(inherited);
         this.own = normalize(own);
-        this.lookup = inherited.get(LOOKUP) instanceof Function<?, ?> function
-                ? (Function<String, Properties>) function
-                : cache -> new Properties();
+        this.lookup = inherited.get(LOOKUP) instanceof ChangingSettings<?> function
+                ? (ChangingSettings<Properties>) function
+                : null;
         // An invalid property fails the creation of the manager, not the first use of a cache.
         merge(new Properties()).forEach((key, value) -> with(Settings.NONE, key, value));
     }
@@ -73,17 +77,13 @@ final class CachePolicies {
         return values;
     }
 
-    MapPolicy of(String cache) {
-        return settingsOf(cache).policy;
+    /** Returns the starter's properties for a cache in use. The result is the same object until they change. */
+    Properties lookUp(String cache, boolean mayWait) {
+        return lookup == null ? NOTHING_LOOKED_UP : lookup.use(cache, () -> mayWait);
     }
 
-    /** Returns whether all entries of a cache or none may be evicted for memory, or empty if no property says so. */
-    Optional<Boolean> evictable(String cache) {
-        return settingsOf(cache).evictable;
-    }
-
-    private Settings settingsOf(String cache) {
-        Map<String, String> values = merge(lookup.apply(cache));
+    Settings settingsOf(String cache, Properties lookedUp) {
+        Map<String, String> values = merge(lookedUp);
         Settings result = Settings.NONE;
         for (String prefix : List.of(ALL, NAMED + cache + ".")) {
             for (String setting : SETTINGS) {

@@ -19,6 +19,8 @@ import io.elastickv.embedded.internal.shared.PendingLoads;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -46,7 +48,16 @@ final class EntryStore<K, V> {
     private final Class<V> valueType;
     private final Codec<K> keys;
     private final Codec<V> values;
-    private final CacheLimits limits;
+    private final String name;
+    private final CachePolicies policies;
+    private final boolean hasExpiryPolicy;
+    private volatile CacheLimits limits;
+
+    /** Guarded by this object's monitor. */
+    private boolean givesWay;
+
+    /** The starter's properties from which the limits were built. */
+    private volatile Properties lookedUp;
 
     /** The keys whose current transaction must store no value. The transaction's caller holds the key's lock. */
     private final Set<Bytes> withoutRoom = ConcurrentHashMap.newKeySet();
@@ -55,9 +66,12 @@ final class EntryStore<K, V> {
         node = manager.node();
         map = manager.mapOf(name);
         loads = manager.loadsOf(map);
-        limits = new CacheLimits(
-                node, map.name(), manager.policies.of(name), manager.policies.evictable(name), hasExpiryPolicy);
-        failures = new FailedChanges(node, map, loads, limits::keeps);
+        this.name = name;
+        this.hasExpiryPolicy = hasExpiryPolicy;
+        policies = manager.policies;
+        lookedUp = policies.lookUp(name, false);
+        limits = new CacheLimits(node, map.name(), policies.settingsOf(name, lookedUp), hasExpiryPolicy);
+        failures = new FailedChanges(node, map, loads, stored -> limits.keeps(stored));
         keyType = settings.getKeyType();
         valueType = settings.getValueType();
         if (settings instanceof CodecConfiguration<K, V> coded) {
@@ -69,7 +83,27 @@ final class EntryStore<K, V> {
         }
     }
 
+    /** Follows a change of the properties that apply to this cache. May wait for the cluster once. */
+    @SuppressWarnings("ReferenceEquality") // The lookup returns the same object until the properties change.
+    private void updateLimits() {
+        if (policies.lookUp(name, true) != lookedUp) {
+            synchronized (this) {
+                Properties latest = policies.lookUp(name, false);
+                if (latest != lookedUp) {
+                    limits.eviction.close();
+                    limits = new CacheLimits(node, map.name(), policies.settingsOf(name, latest), hasExpiryPolicy);
+                    if (givesWay) {
+                        limits.eviction.alwaysGiveWay();
+                    }
+                    lookedUp = latest;
+                }
+            }
+        }
+    }
+
+    /** Encodes a key. Every operation on a key starts here, so this method also brings the limits up to date. */
     Bytes encodeKey(K key) {
+        updateLimits();
         Function<Object, Bytes> encoder = part -> keys.encodeKey(keyType.cast(part));
         boolean ofHibernate = HibernateKeys.isKey(requireNonNull(key, "key")) && keyType.isAssignableFrom(String.class);
         return encoder.apply(ofHibernate ? HibernateKeys.portable(key, encoder) : key);
@@ -112,7 +146,8 @@ final class EntryStore<K, V> {
     }
 
     /** Makes all entries, old and new, evictable whatever the setting says. Neither blocks nor throws. */
-    void alwaysGiveWay() {
+    synchronized void alwaysGiveWay() {
+        givesWay = true;
         limits.eviction.alwaysGiveWay();
     }
 
@@ -241,7 +276,7 @@ final class EntryStore<K, V> {
      */
     void write(Transaction transaction, Bytes key, Bytes stored, @Nullable Duration life, boolean cancelsLoads) {
         Expiry ofPolicy = life == null ? Expiry.keep() : expiry(life);
-        transaction.put(map.storeKey(key), stored, limits.expiry == null ? ofPolicy : limits.expiry);
+        transaction.put(map.storeKey(key), stored, Objects.requireNonNullElse(limits.expiry, ofPolicy));
         if (cancelsLoads) {
             transaction.delete(loads.markerOf(key));
         }

@@ -21,7 +21,8 @@ class CachePoliciesTest {
         var properties = new Properties();
         properties.setProperty("elastickv.jcache.time-to-live", text);
         return new CachePolicies(new Properties(), properties)
-                .of("any")
+                .settingsOf("any", new Properties())
+                .policy()
                 .timeToLive()
                 .orElseThrow();
     }
@@ -32,7 +33,9 @@ class CachePoliciesTest {
         own.setProperty("elastickv.jcache.maxSize", "5");
         own.setProperty("elastickv.jcache.caches.a.B.TIME_TO_LIVE", "1h");
 
-        assertThat(new CachePolicies(new Properties(), own).of("a.B"))
+        assertThat(new CachePolicies(new Properties(), own)
+                        .settingsOf("a.B", new Properties())
+                        .policy())
                 .isEqualTo(MapPolicy.none().withMaxSize(5).withTimeToLive(Duration.ofHours(1)));
     }
 }

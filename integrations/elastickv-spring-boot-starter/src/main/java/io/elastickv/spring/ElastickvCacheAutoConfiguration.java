@@ -1,21 +1,15 @@
 package io.elastickv.spring;
 
-import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheOptions;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.spring.CacheProperties.Near;
 import io.elastickv.spring.CacheProperties.Single;
 import io.elastickv.spring.cache.CacheSettings;
-import io.elastickv.spring.cache.CacheStatistics;
 import io.elastickv.spring.cache.ElastickvCacheManager;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -66,31 +60,23 @@ final class ElastickvCacheAutoConfiguration {
         List<String> declared = Binder.get(environment)
                 .bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .orElse(List.of());
-        // The start of the application must not wait for the cluster.
-        var started = new AtomicReference<ElastickvCacheManager>();
-        Predicate<String> exists = name -> declared.contains(name)
-                || (started.get() != null && named.names().contains(name) && isInUse(node, started.get(), name));
-        var manager = ElastickvCacheManager.withSettings(node, name -> {
-            Map<String, Boolean> answers = new HashMap<>(); // Each question may wait for the cluster.
-            return named.find(name, other -> answers.computeIfAbsent(other, exists::test))
-                    .map(own -> settings(own, all))
-                    .orElse(defaults);
-        });
+        declared.forEach(named::markInUse);
+        var manager = ElastickvCacheManager.withSettings(
+                node,
+                new NamedCaches<>(
+                        named,
+                        (name, own) -> own.map(found -> settings(found, all)).orElse(defaults),
+                        () -> storedNames(node)));
         declared.forEach(manager::getCache);
         named.names().forEach(manager::getCache);
-        started.set(manager);
         return manager;
     }
 
-    /** The manager creates a cache for each name in the properties, so only calls and entries show that one is used. */
-    private static boolean isInUse(ElastickvNode node, ElastickvCacheManager manager, String name) {
-        CacheStatistics calls = manager.statistics(name);
-        try {
-            return calls.hits() + calls.misses() + calls.puts() + calls.evictions() > 0
-                    || CacheRoom.of(node).storedCaches().contains(CacheRoom.SPRING_PREFIX + name);
-        } catch (ElastickvException unavailable) {
-            return false;
-        }
+    private static List<String> storedNames(ElastickvNode node) {
+        return CacheRoom.of(node).storedCaches().stream()
+                .filter(map -> map.startsWith(CacheRoom.SPRING_PREFIX))
+                .map(map -> map.substring(CacheRoom.SPRING_PREFIX.length()))
+                .toList();
     }
 
     @Bean

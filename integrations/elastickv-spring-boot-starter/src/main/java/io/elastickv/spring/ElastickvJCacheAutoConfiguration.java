@@ -2,6 +2,7 @@ package io.elastickv.spring;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.jcache.ElastickvCachingProvider;
+import java.util.Optional;
 import javax.cache.CacheManager;
 import javax.cache.Caching;
 import org.jspecify.annotations.Nullable;
@@ -54,14 +55,23 @@ final class ElastickvJCacheAutoConfiguration {
     static final class NodeOffer implements BeanFactoryPostProcessor, DisposableBean {
         private @Nullable AutoCloseable offer;
 
+        /** The node that a manager has taken. A background thread must not ask the bean factory during the start. */
+        private volatile @Nullable ElastickvNode taken;
+
         @Override
         public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
             offer = ElastickvCachingProvider.offerNode(
-                    () -> beans.getBean(ElastickvNode.class),
+                    () -> {
+                        ElastickvNode node = beans.getBean(ElastickvNode.class);
+                        taken = node;
+                        return node;
+                    },
                     () -> beans.getBean(ElastickvProperties.class)
                             .jcache()
-                            .forProvider(beans.getBean(
-                                    ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class)));
+                            .forProvider(
+                                    beans.getBean(
+                                            ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class),
+                                    () -> Optional.ofNullable(taken)));
         }
 
         @Override

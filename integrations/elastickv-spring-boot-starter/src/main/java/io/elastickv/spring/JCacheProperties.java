@@ -1,11 +1,14 @@
 package io.elastickv.spring;
 
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
@@ -51,7 +54,7 @@ record JCacheProperties(
         }
     }
 
-    Properties forProvider(Environment environment) {
+    Properties forProvider(Environment environment, Supplier<Optional<ElastickvNode>> node) {
         var named = new NamedProperties<>(environment, ALL + "caches", Single.class);
         if (!named.unknown().isEmpty()) {
             throw new IllegalArgumentException("The properties " + named.unknown()
@@ -59,12 +62,24 @@ record JCacheProperties(
         }
         named.check(own -> {});
         Properties properties = new Single(timeToLive, timeToIdle, maxSize, evictable).withPrefix(ALL);
+        // Only the lookup adds the properties for similar names, because it can take them away again.
         named.names()
-                .forEach(
-                        name -> properties.putAll(named.find(name).orElseThrow().forCache(name)));
-        Function<String, Properties> lookup =
-                name -> named.open(name).map(own -> own.forCache(name)).orElseGet(Properties::new);
-        properties.put(ALL + "caches", lookup);
+                .forEach(name -> properties.putAll(
+                        named.find(name, any -> true).orElseThrow().forCache(name)));
+        properties.put(
+                ALL + "caches",
+                new NamedCaches<>(
+                        named,
+                        (name, own) -> own.map(found -> found.forCache(name)).orElseGet(Properties::new),
+                        () -> node.get().map(JCacheProperties::storedNames).orElse(List.of())));
         return properties;
+    }
+
+    /** The properties apply to the managers of all URIs, so the caches of all URIs count. */
+    private static List<String> storedNames(ElastickvNode node) {
+        return CacheRoom.of(node).storedCaches().stream()
+                .filter(map -> map.startsWith(CacheRoom.JCACHE_PREFIX))
+                .map(map -> map.substring(map.indexOf('|', CacheRoom.JCACHE_PREFIX.length()) + 1))
+                .toList();
     }
 }

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import javax.cache.configuration.MutableConfiguration;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -36,6 +38,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -138,6 +141,53 @@ class CacheAutoConfigurationIT {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> manager.getCache("top-ten").put("key", null));
         });
+    }
+
+    /** Returns whether the only entry of a cache's map has an expiry. */
+    private static boolean expires(String mapName) {
+        var map = node.map(mapName, Codecs.bytes(), Codecs.bytes());
+        return node.store()
+                .metadata(map.storeKey(map.entries().iterator().next().getKey()))
+                .orElseThrow()
+                .expiresAt()
+                .isPresent();
+    }
+
+    private static BooleanSupplier putExpires(ApplicationContext context, String kind, String name) {
+        if (kind.equals("jcache")) {
+            var cache = context.getBean(javax.cache.CacheManager.class).createCache(name, new MutableConfiguration<>());
+            return () -> {
+                cache.remove("key");
+                cache.put("key", "value");
+                return expires("jcache|default|" + name);
+            };
+        }
+        var cache = context.getBean(CacheManager.class).getCache(name);
+        return () -> {
+            cache.put("key", "value");
+            return expires("spring.cache." + name);
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cache", "jcache"})
+    void aCacheLosesABorrowedExpiryWhenTheCacheWithTheExactNameIsUsed(String kind) {
+        var application = application().withPropertyValues("elastickv." + kind + ".caches.api-keys.time-to-live=1h");
+        application.run(context -> {
+            var similar = putExpires(context, kind, "api_keys");
+            assertThat(similar.getAsBoolean()).isTrue();
+            assertThat(putExpires(context, kind, "api-keys").getAsBoolean()).isTrue();
+            assertThat(similar.getAsBoolean()).isFalse();
+        });
+        // The exact name is now stored in the cluster, and this context does not use it.
+        application
+                .withPropertyValues("elastickv." + kind + ".caches.api_keys.max-size=5")
+                .run(context -> {
+                    assertThat(putExpires(context, kind, "api_keys").getAsBoolean())
+                            .isFalse();
+                    assertThat(putExpires(context, kind, "apiKeys").getAsBoolean())
+                            .isFalse();
+                });
     }
 
     @Test

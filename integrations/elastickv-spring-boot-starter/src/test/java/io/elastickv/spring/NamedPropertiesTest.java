@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,8 +90,11 @@ class NamedPropertiesTest {
     @Test
     void theJCacheProviderReceivesTheUsualSpellings() {
         var all = new JCacheProperties(null, null, null, null, true, Map.of());
-        assertThat(all.forProvider(environment(
-                        "ELASTICKV_JCACHE_CACHES_LIMITS_EVICTABLE=off", "elastickv.jcache.caches.a.B.timeToIdle=2000")))
+        assertThat(all.forProvider(
+                        environment(
+                                "ELASTICKV_JCACHE_CACHES_LIMITS_EVICTABLE=off",
+                                "elastickv.jcache.caches.a.B.timeToIdle=2000"),
+                        Optional::empty))
                 .containsEntry("elastickv.jcache.evictable", "true")
                 .containsEntry("elastickv.jcache.caches.limits.evictable", "false")
                 .containsEntry("elastickv.jcache.caches.a.B.time-to-idle", "PT2S");

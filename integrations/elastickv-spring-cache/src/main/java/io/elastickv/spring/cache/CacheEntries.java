@@ -72,14 +72,14 @@ final class CacheEntries implements BackgroundWrites.Target {
 
     private final ElastickvNode node;
     private final String name;
-    private final CacheSettings settings;
+    private volatile CacheSettings settings;
     private final Codec<Optional<Object>> codec;
-    private final DistributedMap<String, Bytes> map;
+    private volatile DistributedMap<String, Bytes> map;
     private final KeyValueStore store;
     private final PendingLoads<String> markers;
     private final CacheLimits memory;
     private final CacheCounters counters;
-    private final @Nullable IdleExpiry idleExpiry;
+    private final IdleExpiry idleExpiry;
     private final RareWarning unreadable;
     private final RareWarning stateRefused;
 
@@ -96,13 +96,23 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.counters = counters;
         this.outages = Outages.of(node);
         this.stale = outages.staleEntries(map.name(), markers.mapName(), memory::keeps);
-        this.idleExpiry =
-                settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
+        this.idleExpiry = new IdleExpiry(node);
         this.stateRefused = new RareWarning("A nearly full node has refused a background put to the cache " + name
                 + ". The entry is state, and keeps its previous value. Add memory to the cluster, or make"
                 + " the cache evictable.");
         this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
+    }
+
+    CacheSettings settings() {
+        return settings;
+    }
+
+    /** Applies other settings, which must have the same codecs, to the later calls. */
+    void change(CacheSettings changed) {
+        map = changed.open(node, MAP_PREFIX + name, Codecs.bytes());
+        memory.change(changed);
+        settings = changed;
     }
 
     /** Converts an application's cache key to the key under which the entry is stored in the map. */
@@ -219,7 +229,7 @@ final class CacheEntries implements BackgroundWrites.Target {
         return map.async().getVersioned(key).thenCompose(entry -> {
             Found found = found(entry);
             CompletableFuture<Boolean> extension = keepAlive(key, entry, found);
-            return idleExpiry == null || !extension.getNow(true)
+            return settings.timeToIdle().isEmpty() || !extension.getNow(true)
                     ? completedFuture(found)
                     : spans.continueAfter(extension)
                             .thenComposeAsync(
@@ -232,7 +242,7 @@ final class CacheEntries implements BackgroundWrites.Target {
 
     /** Makes the next read of a key also cover the hits of a near cache during an eighth of the time to idle. */
     String coveringHits(String key) {
-        if (idleExpiry != null) {
+        if (settings.timeToIdle().isPresent()) {
             idleExpiry.forgetCheck(map.storeKey(key));
         }
         return key;
@@ -243,7 +253,8 @@ final class CacheEntries implements BackgroundWrites.Target {
     }
 
     private CompletableFuture<Boolean> keepAlive(String key, Optional<Versioned<Bytes>> entry, Found found) {
-        if (idleExpiry == null || entry.isEmpty() || found.value == null) {
+        Optional<Duration> timeToIdle = settings.timeToIdle();
+        if (timeToIdle.isEmpty() || entry.isEmpty() || found.value == null) {
             return IdleExpiry.SAFE;
         }
         // The stored value normally contains the end of its time to live. If that deadline is missing, the entry
@@ -253,7 +264,7 @@ final class CacheEntries implements BackgroundWrites.Target {
                 : Long.MAX_VALUE;
         return idleExpiry.accessed(
                 map.storeKey(key),
-                settings.timeToIdle().orElseThrow(),
+                timeToIdle.get(),
                 entry.get(),
                 () -> Duration.ofMillis(deadlineMillis - System.currentTimeMillis()));
     }

@@ -17,7 +17,7 @@ final class CacheLimits {
     private final CacheRoom room;
     private final String map;
     private final CallSpans spans;
-    private final CacheSettings settings;
+    private volatile CacheSettings settings;
     private final RareWarning skipping = new RareWarning("Values are not cached, because a node is short of memory or"
             + " overloaded. Delete data, or add nodes or memory to the cluster.");
 
@@ -51,6 +51,14 @@ final class CacheLimits {
             eviction = open;
         }
         return open;
+    }
+
+    synchronized void change(CacheSettings changed) {
+        settings = changed;
+        if (eviction != null) {
+            eviction.close();
+            eviction = room.open(map, changed.evictable());
+        }
     }
 
     void close() {

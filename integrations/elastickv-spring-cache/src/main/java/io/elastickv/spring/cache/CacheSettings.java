@@ -271,6 +271,11 @@ public final class CacheSettings {
         return isBounded() ? map.withMaxSize(options.maxSize) : map;
     }
 
+    /** Returns these settings with the form of keys of other settings, in which a cache has already stored entries. */
+    CacheSettings withKeysOf(CacheSettings other) {
+        return with(changed -> changed.hashTags = other.options.hashTags);
+    }
+
     Optional<NearCacheOptions> nearCache() {
         return Optional.ofNullable(options.nearCache);
     }

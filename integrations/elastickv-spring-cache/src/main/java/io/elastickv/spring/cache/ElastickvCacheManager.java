@@ -2,10 +2,9 @@ package io.elastickv.spring.cache;
 
 import static java.util.stream.Collectors.toUnmodifiableSet;
 
-import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheStatistics;
-import io.elastickv.embedded.internal.shared.CacheRoom;
+import io.elastickv.embedded.internal.shared.ChangingSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -93,15 +92,16 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     }
 
     private Cache create(String name, CacheSettings settings) {
+        var lookup = settingsByName instanceof ChangingSettings<CacheSettings> changing ? changing : null;
         MapCache cache;
         List<Consumer<String>> notified;
         synchronized (listeners) {
             notified = caches.containsKey(name) ? List.of() : List.copyOf(listeners);
-            cache = caches.computeIfAbsent(name, any -> new MapCache(node, name, settings, queues));
+            cache = caches.computeIfAbsent(name, any -> new MapCache(node, name, settings, lookup, queues));
         }
         // Spring Boot opens every listed cache. This manager's settings must not make another application's state
-        // evictable for that reason alone.
-        if (!stored.contains(name)) {
+        // evictable for that reason alone. Neither must the properties for a similar name.
+        if (!stored.contains(name) && (lookup == null || !lookup.borrows(name))) {
             cache.announce();
         }
         notified.forEach(listener -> listener.accept(name));

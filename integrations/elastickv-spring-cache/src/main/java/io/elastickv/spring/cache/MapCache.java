@@ -9,6 +9,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCacheStatistics;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.internal.CallSpans;
+import io.elastickv.embedded.internal.shared.ChangingSettings;
 import io.elastickv.embedded.internal.shared.FailFast;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -29,17 +31,29 @@ final class MapCache implements Cache {
             "org.springframework.transaction.support.TransactionSynchronization", MapCache.class.getClassLoader());
 
     private final String name;
-    private final DistributedMap<String, Optional<Object>> map;
+    private final ElastickvNode node;
+    private final @Nullable ChangingSettings<CacheSettings> lookup;
     private final CacheCounters counters = new CacheCounters();
     private final CallSpans spans;
     private final CacheEntries entries;
     private final @Nullable NearReads near;
     private final BackgroundWrites writes;
     private final SharedLoads loads;
-    private final boolean alwaysInBackground;
-    private final boolean transactionAware;
+    private volatile DistributedMap<String, Optional<Object>> map;
 
-    MapCache(ElastickvNode node, String name, CacheSettings settings, QueueBudget queues) {
+    /** The last answer of the lookup. */
+    private volatile CacheSettings lookedUp;
+
+    /** @param lookup the source of later settings, or null if the settings never change */
+    MapCache(
+            ElastickvNode node,
+            String name,
+            CacheSettings settings,
+            @Nullable ChangingSettings<CacheSettings> lookup,
+            QueueBudget queues) {
+        this.node = node;
+        this.lookup = lookup;
+        this.lookedUp = settings;
         this.name = name;
         this.map = settings.open(node, CacheEntries.MAP_PREFIX + name, settings.valueCodec());
         ElastickvNode failingFast = FailFast.viewOf(node);
@@ -49,9 +63,35 @@ final class MapCache implements Cache {
                 .map(options -> new NearReads(failingFast, name, settings, options, entries))
                 .orElse(null);
         this.writes = new BackgroundWrites(name, near != null ? near : entries, counters, queues);
-        this.loads = new SharedLoads(node, entries, writes, settings);
-        this.alwaysInBackground = settings.writesInBackground();
-        this.transactionAware = settings.isTransactionAware() && HAS_SPRING_TX;
+        this.loads = new SharedLoads(node, entries, writes);
+    }
+
+    /**
+     * Reports a use of this cache, and follows a change of its settings. A clear is no use, because applications clear
+     * all listed caches.
+     */
+    @SuppressWarnings("ReferenceEquality") // The lookup returns the same object until the settings change.
+    private void use(BooleanSupplier mayWait) {
+        if (lookup != null && lookup.use(name, mayWait) != lookedUp) {
+            synchronized (this) {
+                CacheSettings latest = lookup.use(name, () -> false);
+                if (latest != lookedUp) {
+                    CacheSettings settings = latest.withKeysOf(entries.settings());
+                    map = settings.open(node, map.name(), settings.valueCodec());
+                    entries.change(settings);
+                    lookedUp = latest;
+                }
+            }
+        }
+    }
+
+    private void use() {
+        use(() -> !ReactiveCallers.isCurrent());
+    }
+
+    /** Returns the near cache, unless the settings have lost it. */
+    private @Nullable NearReads nearReads() {
+        return entries.settings().nearCache().isPresent() ? near : null;
     }
 
     /** Applies the setting {@code evictable} to the cluster now, instead of at the first read or write. */
@@ -142,6 +182,7 @@ final class MapCache implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
+        use();
         if (inTransaction()) {
             String at = entries.keyOf(key);
             Bytes encoded = entries.encode(value);
@@ -180,6 +221,7 @@ final class MapCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
+        use();
         return spans.call("putIfAbsent", () -> {
             String at = entries.keyOf(key);
             Bytes encoded = entries.encode(value);
@@ -199,6 +241,7 @@ final class MapCache implements Cache {
 
     @Override
     public void evict(Object key) {
+        use();
         if (inTransaction()) {
             String at = entries.keyOf(key);
             TransactionEnd.defer(() -> evictNow(at), () -> evictNow(at));
@@ -213,6 +256,7 @@ final class MapCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
+        use();
         if (inTransaction()) {
             evict(key); // An earlier put of this transaction must not bring the entry back.
         }
@@ -306,27 +350,31 @@ final class MapCache implements Cache {
     }
 
     private boolean inTransaction() {
-        return transactionAware && TransactionEnd.isAhead();
+        return HAS_SPRING_TX && entries.settings().isTransactionAware() && TransactionEnd.isAhead();
     }
 
     private boolean mustNotBlock() {
-        return alwaysInBackground || ReactiveCallers.isCurrent();
+        return entries.settings().writesInBackground() || ReactiveCallers.isCurrent();
     }
 
     private Found read(Object key) {
+        use();
         Found found = pending(key);
         if (found == null) {
-            found = near != null ? near.read(key) : entries.read(entries.used(entries.keyOf(key)));
+            NearReads local = nearReads();
+            found = local != null ? local.read(key) : entries.read(entries.used(entries.keyOf(key)));
         }
         return counted(found);
     }
 
     private CompletableFuture<Found> readAsync(Object key) {
+        use(() -> false);
         Found found = pending(key);
         if (found != null) {
             return completedFuture(counted(found));
         }
-        return (near != null ? near.readAsync(key) : entries.readAsync(entries.used(entries.keyOf(key))))
+        NearReads local = nearReads();
+        return (local != null ? local.readAsync(key) : entries.readAsync(entries.used(entries.keyOf(key))))
                 .thenApply(this::counted);
     }
 

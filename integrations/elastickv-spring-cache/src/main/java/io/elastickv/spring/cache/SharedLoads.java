@@ -63,14 +63,12 @@ final class SharedLoads {
     private final CacheEntries entries;
     private final BackgroundWrites writes;
     private final Coordination coordination;
-    private final long maxWaitMillis;
     private final Map<String, Load> loads = new ConcurrentHashMap<>();
 
-    SharedLoads(ElastickvNode node, CacheEntries entries, BackgroundWrites writes, CacheSettings settings) {
+    SharedLoads(ElastickvNode node, CacheEntries entries, BackgroundWrites writes) {
         this.entries = entries;
         this.writes = writes;
         this.coordination = node.coordination();
-        this.maxWaitMillis = settings.maxLoadWait().toMillis();
     }
 
     /** Returns the value of a key that the caller has found missing. */
@@ -132,6 +130,7 @@ final class SharedLoads {
 
     /** Returns how long the current thread may wait for another load. */
     long waitMillis() {
+        long maxWaitMillis = entries.settings().maxLoadWait().toMillis();
         return RUNNING.get().isEmpty() ? maxWaitMillis : Math.min(maxWaitMillis, NESTED_WAIT_MILLIS);
     }
 
