@@ -11,6 +11,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.internal.CallSpans;
 import io.elastickv.embedded.internal.shared.ChangingSettings;
 import io.elastickv.embedded.internal.shared.FailFast;
+import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.util.Objects;
 import java.util.Optional;
@@ -143,7 +144,7 @@ final class MapCache implements Cache {
         if (inTransaction()) {
             // Other callers wait for this value, so it cannot be deferred. It may reflect uncommitted changes.
             String at = entries.keyOf(key);
-            TransactionEnd.unlessCommitted(() -> evictNow(at));
+            TransactionEnd.unlessCommitted(deferredEviction(at));
         }
         return value;
     }
@@ -186,7 +187,7 @@ final class MapCache implements Cache {
         if (inTransaction()) {
             String at = entries.keyOf(key);
             Bytes encoded = entries.encode(value);
-            TransactionEnd.defer(() -> spans.run("put", () -> write(at, encoded)), () -> discardCopy(at));
+            TransactionEnd.defer(deferred(at, () -> spans.run("put", () -> write(at, encoded))), () -> discardCopy(at));
         } else {
             spans.run("put", () -> write(entries.keyOf(key), entries.encode(value)));
         }
@@ -243,15 +244,34 @@ final class MapCache implements Cache {
     public void evict(Object key) {
         use();
         if (inTransaction()) {
-            String at = entries.keyOf(key);
-            TransactionEnd.defer(() -> evictNow(at), () -> evictNow(at));
+            Runnable eviction = deferredEviction(entries.keyOf(key));
+            TransactionEnd.defer(eviction, eviction);
         } else {
             spans.run("evict", () -> evict(entries.keyOf(key), mustNotBlock()));
         }
     }
 
-    private void evictNow(String at) {
-        spans.run("evict", () -> evict(at, mustNotBlock()));
+    private Runnable deferredEviction(String at) {
+        return deferred(at, () -> spans.run("evict", () -> evict(at, mustNotBlock())));
+    }
+
+    /**
+     * Wraps a change that runs at the end of a transaction. The application cannot repeat such a change, so a failure
+     * removes the old value even if the value is state, as the failure of a background write does.
+     *
+     * @param at the key, or null for a clear
+     */
+    private Runnable deferred(@Nullable String at, Runnable change) {
+        return () -> {
+            try {
+                change.run();
+            } catch (ElastickvException e) {
+                if (!FullNode.isRefusal(e)) {
+                    (near != null ? near : entries).failed(at);
+                }
+                throw e;
+            }
+        };
     }
 
     @Override
@@ -293,7 +313,8 @@ final class MapCache implements Cache {
     @Override
     public void clear() {
         if (inTransaction()) {
-            TransactionEnd.defer(this::clearNow, this::clearNow);
+            Runnable clear = deferred(null, this::clearNow);
+            TransactionEnd.defer(clear, clear);
         } else {
             clearNow();
         }

@@ -17,7 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class TransactionEnd implements TransactionSynchronization {
     private static final RareWarning FAILED = new RareWarning("A cache could not be changed after a transaction. The"
-            + " old value is removed when the cluster is available again, unless it is state.");
+            + " old value is removed when the cluster is available again.");
 
     private final Runnable committed;
     private final Runnable rolledBack;

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cache.Cache;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /** Cuts an instance off from the cluster. The request timeout is longer than the test, so no call may wait for it. */
 @Tag("ci")
@@ -151,6 +153,38 @@ class CacheOutageIT {
             assertThat(plain.get("kept", String.class)).isEqualTo("old");
             plain.put("evicted", "new");
             assertThat(other.getCache("plain").get("evicted", String.class)).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void changesThatFailAfterACommitLeaveNoOutdatedState() {
+        CacheSettings settings = CacheSettings.defaults().withEvictable(false).withTransactionAwareness();
+        List<String> names = List.of("replaced", "evicted", "cleared");
+        try (LocalCluster cluster = cluster().startAndAwaitReady();
+                var cutOff = new ElastickvCacheManager(cluster.node(0), settings);
+                var other = new ElastickvCacheManager(cluster.node(1), settings)) {
+            cluster.isolate(0);
+            for (String name : names) {
+                await().atMost(WAIT)
+                        .ignoreException(ElastickvException.class)
+                        .untilAsserted(() -> other.getCache(name).put("key", "old"));
+            }
+
+            TransactionSynchronizationManager.initSynchronization();
+            TransactionSynchronizationManager.setActualTransactionActive(true);
+            try {
+                cutOff.getCache("replaced").put("key", "new");
+                cutOff.getCache("evicted").evict("key");
+                cutOff.getCache("cleared").clear();
+                TransactionSynchronizationUtils.triggerAfterCommit();
+            } finally {
+                TransactionSynchronizationManager.clear();
+            }
+
+            cluster.heal();
+            for (String name : names) {
+                await(name).atMost(WAIT).until(() -> other.getCache(name).get("key") == null);
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Limits;
 import io.elastickv.embedded.LocalCluster;
 import java.time.Duration;
 import java.util.UUID;
@@ -103,6 +104,12 @@ class CacheTransactionsIT {
             });
         }
         assertThat(get("b")).isNull();
+    }
+
+    @Test
+    void aValueThatTheStoreRejectsAfterTheCommitLeavesNoOldValue() {
+        transact(status -> cache.put("a", new byte[Limits.MAX_VALUE_BYTES]));
+        assertThat(get("a")).isNull();
     }
 
     @Test
