@@ -36,12 +36,7 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     private final Function<String, CacheSettings> settingsByName;
     private final QueueBudget queues = QueueBudget.forThisHeap();
     private final Map<String, MapCache> caches = new ConcurrentHashMap<>();
-
-    private final RareWarning unlisted = new RareWarning("The cluster could not list its caches, so the names of caches"
-            + " that only other instances have used may be missing. Try again when all shards are available.");
-
-    /** The caches that the cluster stored at the last successful listing. */
-    private volatile Set<String> stored = Set.of();
+    private final StoredCaches stored;
 
     /** The listeners for new caches. The monitor of this list also guards the creation of caches. */
     private final List<Consumer<String>> listeners = new ArrayList<>();
@@ -72,6 +67,7 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     private ElastickvCacheManager(Function<String, CacheSettings> settings, ElastickvNode node) {
         this.node = Objects.requireNonNull(node, "node");
         this.settingsByName = Objects.requireNonNull(settings, "settings");
+        this.stored = new StoredCaches(node, this::hasSettings);
     }
 
     /**
@@ -111,20 +107,12 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     /**
      * Returns the names of the caches that this manager has created, and of all caches that have entries in the
      * cluster. If the cluster does not answer within five seconds, this method logs a warning and uses the cluster's
-     * previous answer.
+     * previous answer. Later calls use that answer at once, until the node is ready again.
      */
     @Override
     public Collection<String> getCacheNames() {
-        try {
-            stored = CacheRoom.of(node).storedCaches().stream()
-                    .filter(map -> map.startsWith(CacheEntries.MAP_PREFIX))
-                    .map(map -> map.substring(CacheEntries.MAP_PREFIX.length()))
-                    .filter(this::hasSettings)
-                    .collect(toUnmodifiableSet());
-        } catch (ElastickvException e) {
-            unlisted.log(e);
-        }
-        return Stream.concat(caches.keySet().stream(), stored.stream()).collect(toUnmodifiableSet());
+        Set<String> listed = stored.list();
+        return Stream.concat(caches.keySet().stream(), listed.stream()).collect(toUnmodifiableSet());
     }
 
     /** An application's function may know only that application's caches, and callers open every listed cache. */
