@@ -63,32 +63,35 @@
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
 
         <!-- Libraries -->
-        <jgroups.version>5.5.7.Final</jgroups.version>
+        <jgroups.version>5.5.9.Final</jgroups.version>
         <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
         <chronicle-map.version>2026.1</chronicle-map.version>
-        <chronicle-core.version>2026.5</chronicle-core.version>
-        <chronicle-bytes.version>2026.4</chronicle-bytes.version>
+        <chronicle-core.version>2026.7</chronicle-core.version>
+        <chronicle-bytes.version>2026.5</chronicle-bytes.version>
         <chronicle-wire.version>2026.7</chronicle-wire.version>
         <chronicle-posix.version>2026.3</chronicle-posix.version>
         <jnr-ffi.version>2.3.7</jnr-ffi.version>
         <jna.version>5.19.1</jna.version>
-        <rocksdb.version>11.8.1</rocksdb.version>
+        <rocksdb.version>11.14.0</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
+        <!-- The sample on Spring Boot 3 runs on this version, and Spring Boot 3 uses Logback 1.5. -->
         <logback.version>1.5.38</logback.version>
         <!-- Use the version that Vert.x uses. The Redis adapter must also run on the Netty 4.1 of Spring Boot 3. -->
         <netty.version>4.2.22.Final</netty.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <commons-rng.version>1.6</commons-rng.version>
+        <commons-rng.version>1.7</commons-rng.version>
+        <caffeine.version>3.3.1</caffeine.version>
         <asm.version>9.11.1</asm.version>
-        <caffeine.version>3.2.4</caffeine.version>
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
+        <!-- JLine 4 is a new major version, and no test runs the interactive shell on a terminal. -->
         <jline.version>3.30.17</jline.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.2.1</spring-boot-4.version>
+        <!-- Spring Boot 3 selects Jackson 2.21, so the modules must not be compiled against a newer API. -->
         <jackson.version>2.21.10</jackson.version>
         <kryo.version>5.7.1</kryo.version>
-        <protobuf.version>4.32.1</protobuf.version>
+        <protobuf.version>4.37.1</protobuf.version>
         <aws-sdk.version>2.61.7</aws-sdk.version>
         <jcache.version>1.1.1</jcache.version>
         <junit4.version>4.13.2</junit4.version>
@@ -112,6 +115,9 @@
 
         <!-- Test libraries. Lettuce 6 is the last major version that runs on Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
+        <!-- The upgrade tests run the released nodes on the libraries with which they were released. -->
+        <jgroups.released.version>5.5.7.Final</jgroups.released.version>
+        <rocksdb.released.version>11.8.1</rocksdb.released.version>
         <junit.version>5.14.5</junit.version>
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>

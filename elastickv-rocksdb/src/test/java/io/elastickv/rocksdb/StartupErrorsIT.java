@@ -70,7 +70,7 @@ final class StartupErrorsIT {
     void aMissingModuleIsNamedBeforeTheDirectoryIsCreated() throws Exception {
         assertThat(failureOf("-Dstorage=DISK", RocksDbProvider.class))
                 .contains("Add the dependency io.elastickv:elastickv-rocksdb");
-        assertThat(failureOf("-Dstorage=DISK", RocksDB.class)).contains("rocksdbjni 11.8.x is not on the class path");
+        assertThat(failureOf("-Dstorage=DISK", RocksDB.class)).contains("rocksdbjni 11.14.x is not on the class path");
         assertThat(directory.resolve("data")).doesNotExist();
     }
 

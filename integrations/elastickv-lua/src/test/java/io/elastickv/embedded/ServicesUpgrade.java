@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +43,11 @@ record ServicesUpgrade(String commit, int version) {
         List<String> modules = new ArrayList<>(List.of(
                 "elastickv-api", "elastickv-embedded", "elastickv-redis-adapter", "integrations/elastickv-lua"));
         modules.addAll(List.of(moreModules));
-        String release = ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new));
+        String release = String.join(
+                File.pathSeparator,
+                ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new)),
+                releasedVersionOf("jgroups"),
+                releasedVersionOf("rocksdbjni"));
         Map<String, String> settings = new HashMap<>(moreSettings);
         boolean hasSixthVersion = version >= ClusterVersion.SIXTH;
         settings.put("work", (hasSixthVersion ? SixthVersionWork.class : ThirdVersionWork.class).getName());
@@ -77,6 +82,15 @@ record ServicesUpgrade(String commit, int version) {
                         "(cluster version " + version + ")", "start the node with the newer version of the library");
             }
         }
+    }
+
+    /** Returns the jar that the releases used, so that two versions of the library exchange messages and files. */
+    private static String releasedVersionOf(String library) {
+        Path jar = Path.of("target", "released-libraries", library + ".jar").toAbsolutePath();
+        assertThat(jar)
+                .as("the jar that Maven copies before the integration tests")
+                .exists();
+        return jar.toString();
     }
 
     private static void assertKeyLeasesAreInUse(ElastickvNode client) {

@@ -24,7 +24,7 @@ public final class LibraryVersions {
     static final String JGROUPS_RAFT = "1.1.4.Final";
 
     private static final String SUPPORTED_JGROUPS = "5.4.5 or a later version of 5.4 or 5.5";
-    private static final String TESTED_JGROUPS = "5.5.7.Final";
+    private static final String TESTED_JGROUPS = "5.5.9.Final";
     private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
     private static final String ROOT_PACKAGE = "org/jgroups/";
     private static final List<String> RAFT_CLASSES = List.of(

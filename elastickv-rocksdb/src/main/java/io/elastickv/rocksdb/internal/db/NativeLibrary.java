@@ -13,7 +13,10 @@ import org.rocksdb.util.Environment;
 /** Loads RocksDB's native library, and explains why that fails. */
 public final class NativeLibrary {
     /** The release with which this module is tested. Other releases differ in their API and in the files they read. */
-    private static final String VERSION = "11.8.";
+    private static final String VERSION = "11.14.";
+
+    /** Applications and servers may still provide the release that Elastickv 0.5.0 required. */
+    private static final String EARLIER_VERSION = "11.8.";
 
     private static final String DIRECTORY_VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
     private static final String PREFIX = "The disk storage cannot be used: ";
@@ -39,7 +42,7 @@ public final class NativeLibrary {
             checkPlatform();
             extractAndLoad();
             String found = String.valueOf(RocksDB.rocksdbVersion());
-            if (!found.startsWith(VERSION)) {
+            if (!found.startsWith(VERSION) && !found.startsWith(EARLIER_VERSION)) {
                 throw new StorageException(PREFIX + "the application has RocksDB " + found
                         + ". Set the version of org.rocksdb:rocksdbjni to " + VERSION + "x in your build.");
             }
