@@ -59,6 +59,7 @@ public final class ElastickvClusterManager implements ClusterManager {
     private final AtomicBoolean active = new AtomicBoolean();
     private volatile @Nullable Vertx vertx;
     private volatile @Nullable NodeInfo nodeInfo;
+    private volatile @Nullable String listenHost;
 
     /**
      * Creates a manager whose maps accept {@code ClusterSerializable} objects, such as JSON and buffers, and the JDK's
@@ -104,6 +105,7 @@ public final class ElastickvClusterManager implements ClusterManager {
         vertx().<Void>executeBlocking(
                         () -> {
                             node.awaitReady(STARTUP_TIMEOUT);
+                            listenHost = clusterHost(); // Vert.x asks on an event loop, which must not resolve names.
                             membership.reserveNode();
                             active.set(true); // Vert.x calls leave() after a failed join.
                             subscriptions.start();
@@ -147,10 +149,15 @@ public final class ElastickvClusterManager implements ClusterManager {
         membership.listener = listener;
     }
 
-    /** Returns the host on which the node listens, so that the event bus by default listens on the same interfaces. */
+    /**
+     * Returns the host on which the event bus listens by default. This is the {@linkplain #clusterPublicHost public
+     * host} if that host belongs to this machine. Otherwise, for example behind NAT, it is the node's bind host.
+     */
     @Override
     public String clusterHost() {
-        return node.cluster().localBindHost();
+        return Objects.requireNonNullElseGet(
+                listenHost,
+                () -> ListenHost.choose(clusterPublicHost(), node.cluster().localBindHost()));
     }
 
     /** Returns the host at which other nodes reach the node, so that the event bus by default announces that host. */

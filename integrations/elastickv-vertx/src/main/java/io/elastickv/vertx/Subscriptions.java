@@ -97,10 +97,19 @@ final class Subscriptions {
         return worker.start(() -> {
             own.computeIfPresent(address, (any, all) -> all.remove(consumer) && all.isEmpty() ? null : all);
             ownChanged(address);
-            return consumer.localOnly()
-                    ? CompletableFuture.allOf()
-                    : entries.remove(keyOf(address, consumer)).thenCompose(removed -> propagation.announce(address));
+            return consumer.localOnly() ? CompletableFuture.allOf() : withdraw(keyOf(address, consumer));
         });
+    }
+
+    /**
+     * Deletes an entry and announces the change. Without a majority, no instance could confirm the change, so waiting
+     * would only delay the closing of Vert.x. The deletion does not report a failure, but a concurrent read does.
+     */
+    private CompletableFuture<Void> withdraw(PartitionedMap.Key<String, String> key) {
+        var readable = worker.start(() -> stored.async().containsKey(key)).handle((found, failure) -> failure == null);
+        return entries.remove(key)
+                .thenCompose(ended -> readable)
+                .thenCompose(yes -> yes ? propagation.announce(key.partitionKey()) : CompletableFuture.allOf());
     }
 
     /** Updates what Vert.x has cached for the addresses. An address without a route is read by its next lookup. */

@@ -8,6 +8,8 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.ServicesFixture;
 import io.vertx.core.Completable;
 import io.vertx.core.Future;
@@ -29,6 +31,9 @@ import io.vertx.core.spi.cluster.RegistrationListener;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import io.vertx.tests.eventbus.WrappedClusterManager;
 import java.io.File;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +47,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class ClusterManagerIT extends ServicesFixture {
     private final List<ElastickvClusterManager> managers = new ArrayList<>();
@@ -291,6 +297,34 @@ final class ClusterManagerIT extends ServicesFixture {
     }
 
     @Test
+    @Tag("extended")
+    void closingWithoutAMajorityDoesNotWaitForOtherInstances() {
+        try (LocalCluster failing = LocalCluster.builder()
+                .shards(1)
+                .requestTimeout(Duration.ofSeconds(5))
+                .startAndAwaitReady()) {
+            ElastickvNode other = failing.startClient("other");
+            var here = join(failing.node(0));
+            var there = join(other);
+            answer(here, "closing", "");
+            var calls = new AtomicInteger();
+            try (var handler = other.members()
+                    .call(Propagation.CALL, Propagation.REQUESTS, Codecs.int64())
+                    .handle(request -> {
+                        calls.incrementAndGet();
+                        return 0L;
+                    })) {
+                failing.crash(1);
+                failing.crash(2);
+                here.vertx().close().await();
+                assertThat(calls).hasValue(0);
+            }
+            other.close();
+            there.vertx().close().await();
+        }
+    }
+
+    @Test
     void aRegistrationDoesNotWaitForAnInstanceOfTheFirstRelease() {
         var here = join(node);
         var old = join(client);
@@ -344,6 +378,23 @@ final class ClusterManagerIT extends ServicesFixture {
             assertThat(manager.getNodeInfo().host()).isEqualTo("localhost");
             answer(manager, "translated", "reached");
             assertThat(ask(join(node), "translated")).isEqualTo("reached");
+            manager.vertx().close().await();
+        }
+    }
+
+    @Test
+    void theEventBusListensOnThePublicHostIfThatHostIsLocal(@TempDir Path directory) throws IOException {
+        try (ElastickvNode alone = Elastickv.builder()
+                .name("alone")
+                .dataDirectory(directory)
+                .shards(1)
+                .address("127.0.0.2", 0)
+                .bindAddress("127.0.0.1", 0)
+                .start()) {
+            var manager = join(alone);
+            assertThat(manager.clusterHost()).isEqualTo("127.0.0.2");
+            NodeInfo announced = manager.getNodeInfo();
+            new Socket(announced.host(), announced.port()).close();
             manager.vertx().close().await();
         }
     }
