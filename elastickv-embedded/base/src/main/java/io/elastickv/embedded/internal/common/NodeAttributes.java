@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeAttributes {
     private static final int MAX_LENGTH = 256;
     private static final int MAX_COUNT = 64;
+    private static final String LIBRARY_PREFIX = "elastickv.";
 
     private NodeAttributes() {}
 
@@ -21,10 +22,18 @@ public final class NodeAttributes {
             return describe("attribute name", name);
         } else if (value == null || value.length() > MAX_LENGTH) {
             return describe("attribute value", value);
-        } else if (!existing.containsKey(name) && existing.size() >= MAX_COUNT) {
+        } else if (!existing.containsKey(name) && countLike(name, existing) >= MAX_COUNT) {
             return "attribute " + name + ": a node has at most " + MAX_COUNT + " attributes";
         }
         return null;
+    }
+
+    /** The library's attributes are counted separately, so that they never take the place of the application's. */
+    private static long countLike(String name, Map<String, String> existing) {
+        boolean ofLibrary = name.startsWith(LIBRARY_PREFIX);
+        return existing.keySet().stream()
+                .filter(other -> other.startsWith(LIBRARY_PREFIX) == ofLibrary)
+                .count();
     }
 
     private static String describe(String field, @Nullable String text) {
@@ -42,7 +51,7 @@ public final class NodeAttributes {
 
     private static Map<String, String> ofApplication(Map<String, String> attributes) {
         Map<String, String> copy = new TreeMap<>(attributes);
-        copy.keySet().removeIf(name -> name.startsWith("elastickv."));
+        copy.keySet().removeIf(name -> name.startsWith(LIBRARY_PREFIX));
         return Collections.unmodifiableMap(copy);
     }
 }
