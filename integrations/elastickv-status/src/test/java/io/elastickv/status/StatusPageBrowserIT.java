@@ -144,6 +144,21 @@ final class StatusPageBrowserIT {
     }
 
     @Test
+    void countsOnlyMembersAsNodes() throws Exception {
+        Path profile = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "browser");
+        try (Browser started = Browser.start(Browser.find(), profile);
+                LocalCluster cluster = LocalCluster.builder().shards(1).startAndAwaitReady();
+                StatusServer server = StatusServer.start(cluster.node(0), 0)) {
+            cluster.startClient("visitor");
+            started.open(server.uri());
+            eventually().untilAsserted(() -> {
+                assertThat(started.text("nodes")).contains("visitor");
+                assertThat(started.text("tiles")).containsPattern("Nodes up\\s+3 of 3");
+            });
+        }
+    }
+
+    @Test
     @Tag("extended")
     void showsAnOutageOfTheMeetingPlace(@TempDir Path directory) throws Exception {
         Path mount =
