@@ -63,8 +63,10 @@ final class IndexTable implements KeyTree.Pages {
         this.prefix = prefix;
     }
 
-    boolean isEmpty() {
-        return entries.size() == 0;
+    /** Returns the first slot from {@code slot} on that has an entry, or {@link KeySlot#COUNT} if there is none. */
+    int nextSlot(int slot) {
+        List<byte[]> found = entries.keys(new KeyInterval(slotOf(slot), null), false, 1);
+        return found.isEmpty() ? KeySlot.COUNT : ByteBuffer.wrap(found.get(0)).getShort();
     }
 
     boolean hasEntryWithSeveralTerms() {

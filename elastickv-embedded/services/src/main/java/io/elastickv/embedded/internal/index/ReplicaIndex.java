@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,10 @@ final class ReplicaIndex {
     private final Deque<MapChanges.Change> work = new ArrayDeque<>();
     private final Deque<MapChanges.StaleRange> staleRanges = new ArrayDeque<>();
     private final BitSet staleSlots = new BitSet();
+
+    /** The slots that have been reported as stale, but may be empty in both the store and the table. */
+    private final BitSet reportedSlots = new BitSet();
+
     private final StoredBytes.Account whileBuilding = StoredBytes.INDEX_BUILDS.open();
     private final StoredBytes.Account whenBuilt = StoredBytes.HEAP.open();
     private final StoredBytes.Account expectedGrowth = StoredBytes.INDEX_BACKLOGS.open();
@@ -64,7 +69,6 @@ final class ReplicaIndex {
 
     private final AtomicReference<byte @Nullable []> lastFailedKey = new AtomicReference<>();
     private volatile boolean retrying;
-    private boolean skippedEmptySlots;
     private long takenSequence;
     private int stepsLeft;
     private volatile long appliedSequence;
@@ -148,7 +152,7 @@ final class ReplicaIndex {
     void beginTurn() {
         List<MapChanges.Change> taken = new ArrayList<>(work);
         work.clear();
-        takenSequence = changes.drainTo(taken, staleSlots);
+        takenSequence = changes.drainTo(taken, reportedSlots);
         // The stable sort keeps the order within a slot, and lets the worker visit the table's pages in order.
         taken.sort(Comparator.comparingInt(MapChanges.Change::slot));
         Set<ByteKey> replaced = new HashSet<>(2 * taken.size());
@@ -168,7 +172,7 @@ final class ReplicaIndex {
     MapChanges.@Nullable Written next() {
         while (!closed && (!work.isEmpty() || (stepsLeft > 0 && hasStaleKeys()))) {
             MapChanges.Change change = work.poll();
-            if (change == null && !skippedEmptySlots) {
+            if (change == null && !reportedSlots.isEmpty()) {
                 skipEmptySlots();
             } else if (change == null) {
                 listStaleKeys();
@@ -229,32 +233,40 @@ final class ReplicaIndex {
     }
 
     private boolean hasStaleKeys() {
-        return !staleRanges.isEmpty() || !staleSlots.isEmpty();
+        return !staleRanges.isEmpty() || !staleSlots.isEmpty() || !reportedSlots.isEmpty();
     }
 
     /**
-     * Spares the first build the slots in which the map has no keys. A key that arrives in such a slot later is noted
-     * as a change. If the table has entries, any stale slot may have lost keys, and must be read.
+     * Keeps only the reported slots in which the store or the table has keys. A key that arrives in another slot later
+     * is noted as a change. The table must include the earlier changes, whose keys the store may have lost since.
      */
     private void skipEmptySlots() {
-        skippedEmptySlots = true;
-        if (table.isEmpty()) {
-            staleSlots.and(machine.read(this::occupiedSlots));
-        }
+        staleSlots.or(machine.read(this::reportedSlotsInStore));
+        staleSlots.or(reportedSlotsWithKeys(0, KeySlot.COUNT - 1, table::nextSlot));
+        reportedSlots.clear();
     }
 
-    private BitSet occupiedSlots(AppliedState state) {
+    private BitSet reportedSlotsInStore(AppliedState state) {
         ShardStore store = state.store;
-        BitSet occupied = new BitSet();
+        BitSet found = new BitSet();
         for (SlotRange range : state.owned.ranges()) {
-            for (int slot = store.nextSlot(range.first(), prefix);
-                    slot <= range.last();
-                    slot = store.nextSlot(slot + 1, prefix)) {
-                occupied.set(slot);
-            }
+            found.or(reportedSlotsWithKeys(range.first(), range.last(), slot -> store.nextSlot(slot, prefix)));
             store.checkKept(range.last());
         }
-        return occupied;
+        return found;
+    }
+
+    private BitSet reportedSlotsWithKeys(int first, int last, IntUnaryOperator nextSlotWithKeys) {
+        BitSet found = new BitSet();
+        for (int slot = reportedSlots.nextSetBit(first); slot >= 0 && slot <= last; ) {
+            int occupied = nextSlotWithKeys.applyAsInt(slot);
+            if (occupied > last) {
+                break;
+            }
+            found.set(occupied, reportedSlots.get(occupied));
+            slot = reportedSlots.nextSetBit(occupied + 1);
+        }
+        return found;
     }
 
     /** Queues the first keys of a stale range that are in the store or in the table. */

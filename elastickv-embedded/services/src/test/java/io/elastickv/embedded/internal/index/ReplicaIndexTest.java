@@ -47,7 +47,7 @@ class ReplicaIndexTest {
                 Command command = term < 0
                         ? new Command.Delete(key, Precondition.ALWAYS, false)
                         : new Command.Put(key, new byte[] {term}, Precondition.ALWAYS, ExpiryChange.NEVER, false);
-                machine.apply(machine.appliedIndex() + 1, CommandCodec.encode(Envelope.of(command)));
+                apply(machine, command);
             };
             ReplicaIndex index = new ReplicaIndex(machine, PREFIX, free, () -> {});
             index.changes.start();
@@ -85,6 +85,44 @@ class ReplicaIndexTest {
             assertThat(index.isBuilt()).isTrue();
             index.close();
         }
+    }
+
+    /** A clear() makes all slots stale, as a split, a merge or a snapshot does for many slots. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSmallIndexFollowsAClearOfTheStoreInOneTurn(boolean indexedBefore) {
+        try (var machine = ShardStateMachine.create(
+                0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageKind.HEAP, StorageOptions.DEFAULTS)) {
+            ReplicaIndex index = new ReplicaIndex(machine, PREFIX, new AtomicLong(1 << 20), () -> {});
+            index.changes.start();
+            takeTurn(index, () -> {});
+            IntStream.range(0, 20).forEach(i -> put(machine, "old" + i));
+            if (indexedBefore) {
+                takeTurn(index, () -> {});
+            }
+            apply(machine, new Command.ClearAround(0));
+            put(machine, "new");
+
+            takeTurn(index, () -> {});
+
+            CompletableFuture<IndexProtocol.Status> ready = new CompletableFuture<>();
+            index.awaitChanges(ready);
+            assertThat(ready).isCompletedWithValue(IndexProtocol.Status.ANSWERED);
+            var all = new IndexQuery(Selection.ALL, Detail.KEYS, null, 1_000, 1 << 20);
+            assertThat(new TableSearch(index.table, all, 0).run().rows())
+                    .map(match -> new String(Rows.keyOf(match.row()), UTF_8))
+                    .containsExactly("new");
+            index.close();
+        }
+    }
+
+    private static void put(ShardStateMachine machine, String name) {
+        byte[] key = Rows.concat(PREFIX, name.getBytes(UTF_8));
+        apply(machine, new Command.Put(key, new byte[1], Precondition.ALWAYS, ExpiryChange.NEVER, false));
+    }
+
+    private static void apply(ShardStateMachine machine, Command command) {
+        machine.apply(machine.appliedIndex() + 1, CommandCodec.encode(Envelope.of(command)));
     }
 
     private static void takeTurn(ReplicaIndex index, Runnable meanwhile) {
