@@ -5,11 +5,15 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -74,6 +78,8 @@ public final class MapChanges {
             synchronized (MapChanges.this) {
                 if (!cancelled) {
                     subscriptions.add(this);
+                    byPrefix.computeIfAbsent(new ByteKey(prefix), map -> new CopyOnWriteArrayList<>())
+                            .add(this);
                     staleSlots.or(owned);
                 }
             }
@@ -83,6 +89,8 @@ public final class MapChanges {
             synchronized (MapChanges.this) {
                 cancelled = true;
                 subscriptions.remove(this);
+                byPrefix.computeIfPresent(
+                        new ByteKey(prefix), (map, ofMap) -> ofMap.remove(this) && ofMap.isEmpty() ? null : ofMap);
                 clearBacklog();
             }
         }
@@ -145,6 +153,9 @@ public final class MapChanges {
 
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
 
+    /** The same subscriptions by their map, so that a write does not pay for the indexes of other maps. */
+    private final Map<ByteKey, List<Subscription>> byPrefix = new ConcurrentHashMap<>();
+
     /** The notes of the open batch. Used by the apply thread only. */
     private final List<Note> batch = new ArrayList<>();
 
@@ -174,10 +185,12 @@ public final class MapChanges {
     }
 
     void note(byte[] key, Change change, int valueBytes) {
-        for (Subscription subscription : subscriptions) {
-            if (ReservedKeys.startsWith(key, subscription.prefix)) {
-                batch.add(new Note(subscription, change, key.length + valueBytes));
-            }
+        if (byPrefix.isEmpty() || !ReservedKeys.isOfMap(key)) {
+            return;
+        }
+        ByteKey prefix = new ByteKey(Arrays.copyOf(key, ReservedKeys.groupLength(key)));
+        for (Subscription subscription : byPrefix.getOrDefault(prefix, List.of())) {
+            batch.add(new Note(subscription, change, key.length + valueBytes));
         }
     }
 
