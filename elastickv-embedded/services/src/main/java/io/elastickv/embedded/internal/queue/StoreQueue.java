@@ -11,6 +11,7 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.client.call.ClearLog;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.queue.state.QueueAnswer;
 import io.elastickv.embedded.internal.queue.state.QueueHead;
@@ -371,6 +372,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     @Override
     public void clear() {
+        new ClearLog().report("the queue \"" + name() + "\"");
         keys.everything(store).delete();
         // A concurrent enqueue may have created the head again, and then needs the directory entry.
         try {

@@ -6,6 +6,7 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.client.call.ClearLog;
 import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.set.SetRequest.Operation;
@@ -140,7 +141,13 @@ record SetTarget<E>(
     }
 
     Call<Long> clear() {
-        return new Call<>(request(Operation.CLEAR), SetReply::number);
+        ClearLog log = new ClearLog();
+        return new Call<>(request(Operation.CLEAR), reply -> {
+            if (reply.number() > 0) {
+                log.report("the " + (sorted ? "sorted set" : "set") + " \"" + name + "\"");
+            }
+            return reply.number();
+        });
     }
 
     Call<Boolean> expire(Expiry expiry) {

@@ -5,7 +5,7 @@ import java.time.Instant;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs when a {@code clear()} began, because undoing a mistaken one needs the state just before that time. */
+/** Logs when a {@code clear()} began. To undo a mistake, an operator needs the state from just before that time. */
 public final class ClearLog {
     private static final Logger LOG = LoggerFactory.getLogger(ClearLog.class);
 
