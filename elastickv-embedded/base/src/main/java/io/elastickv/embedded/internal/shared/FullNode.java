@@ -42,7 +42,8 @@ public final class FullNode {
     public static OverloadedException noRoomForState(String map, String advice) {
         return new OverloadedException(
                 "The cache " + map + STATE + ", because a node is nearly full and keeps its remaining room for other"
-                        + " data. " + advice,
+                        + " data. If this cache is small, look for the cache with the most state in that node's log. "
+                        + advice,
                 RETRY_AFTER);
     }
 

@@ -51,8 +51,9 @@ final class CleanCommits {
     }
 
     /**
-     * The text of a warning is translated, and its SQL state is generic. The PostgreSQL driver also names the server's
-     * routine that raised the warning. That driver is the application's dependency, so it is called by reflection.
+     * Returns false if the warning is known to have another cause than the wait for the standby. The text of a warning
+     * is translated and its SQL state is generic, so only the name of the server's routine tells the cause. The
+     * PostgreSQL driver provides that name. The driver is the application's dependency, so it is called by reflection.
      */
     private static boolean mayConcernStandby(SQLWarning warning) {
         try {

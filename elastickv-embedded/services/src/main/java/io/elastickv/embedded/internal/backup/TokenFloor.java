@@ -52,7 +52,7 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
         }
     }
 
-    /** A cluster that has just formed needs a moment to determine its version. */
+    /** Waits briefly, because a cluster that has just formed may not have determined its cluster version yet. */
     private void awaitInitialVersion(long deadlineNanos) {
         try {
             store.until(store.nanoTime() + Math.min(VERSION_NANOS, (deadlineNanos - store.nanoTime()) / 4))
@@ -63,9 +63,10 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     }
 
     /**
-     * Returns the last slot of the raised range. A marker has an effect only if its time is ahead of the shard's clock,
-     * so the marker is repeated with a growing lead until the shard's version has passed the shard's time. This node's
-     * clock plays no part, because a version in the future could repeat after the next restore.
+     * Raises the versions of the shard that owns a slot, and returns the shard's last slot. A marker has an effect only
+     * if its time is ahead of the shard's clock. The marker is therefore repeated with a growing lead, until the
+     * shard's version exceeds the shard's time in microseconds. This node's clock is not used: if that clock were
+     * ahead, the versions could repeat after the next restore.
      */
     private int raiseShard(Store timed, int slot, long millis) {
         if (!version.isActive(ClusterFeature.RANGES)) {

@@ -70,7 +70,7 @@ public final class LocalCaches {
     @GuardedBy("this")
     private List<Item> sizes = List.of();
 
-    /** The memory of the entries that do not give way, by the name of their map. */
+    /** The memory of the entries that are never evicted, by the name of their map. */
     @GuardedBy("this")
     private final Map<String, Long> state = new HashMap<>();
 
@@ -143,8 +143,8 @@ public final class LocalCaches {
             String map = Collections.max(state.entrySet(), Map.Entry.comparingByValue())
                     .getKey();
             LOG.warn(
-                    "Node {} has used {} % of its memory for data, and {} % for state in caches, above all in {}. At"
-                            + " 95 %, caches refuse more state. {}",
+                    "Node {} has used {} % of its memory for data, and {} % for state in caches. The cache with the"
+                            + " most state is {}. At 95 %, caches refuse more state. {}",
                     now.info().node(),
                     100 * now.info().storedBytes() / Math.max(1, now.capacityBytes()),
                     100 * bytes / Math.max(1, now.capacityBytes()),

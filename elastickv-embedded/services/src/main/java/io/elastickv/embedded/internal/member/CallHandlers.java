@@ -207,7 +207,7 @@ final class CallHandlers {
         }
     }
 
-    /** Replies when the application's future completes. A future that never completes must not keep its place. */
+    /** Replies when the application's future completes, or at the timeout, which frees the call's place. */
     private void suspend(Handler handler, Invocation call, CompletableFuture<MemberReply> reply) {
         countSuspended(handler, call, 1);
         Runnable cancel = scheduler.after(call.timeoutNanos, () -> reply.complete(Status.NO_ANSWER.reply()));

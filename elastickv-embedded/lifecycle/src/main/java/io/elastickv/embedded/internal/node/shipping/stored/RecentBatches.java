@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class RecentBatches implements LogItems.Visitor {
     private static final int MAX_SEGMENTS = 256;
 
-    /** A recovery does not poll the cluster's record while it reads. */
+    /** Limits the search, because a recovery does not poll the cluster's record during the search. */
     private static final long MAX_NANOS = 1_000_000_000L;
 
     private sealed interface Item {}
@@ -48,7 +48,7 @@ public final class RecentBatches implements LogItems.Visitor {
         }
     }
 
-    /** Returns those of the groups whose end a recent cut records. */
+    /** Returns the given groups that have ended according to a recent cut. */
     public Set<Integer> endedAmong(Set<Integer> groups) throws IOException {
         Set<Integer> found = new TreeSet<>();
         for (Item item = previous(); item != null; item = found.size() < groups.size() ? previous() : null) {
