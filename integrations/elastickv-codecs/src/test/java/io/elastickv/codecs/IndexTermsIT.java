@@ -1,14 +1,22 @@
 package io.elastickv.codecs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MapIndex;
 import io.elastickv.embedded.LocalCluster;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IndexTermsIT {
 
@@ -17,6 +25,42 @@ class IndexTermsIT {
     private static MapIndex<String, String, Name> declare(ElastickvNode node, ObjectMapper mapper) {
         return node.map("people", Codecs.utf8(), Codecs.utf8())
                 .index("name", JsonCodecs.of(mapper, Name.class), Name::new);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void anOutageOfTheCodecHidesNoEntry(int earlierEntries) {
+        AtomicBoolean down = new AtomicBoolean();
+        Codec<String> terms = new Codec<>() {
+            @Override
+            public Bytes encode(String term) {
+                if (down.get()) {
+                    throw new IllegalStateException("the schema registry is down");
+                }
+                return Bytes.utf8(term);
+            }
+
+            @Override
+            public String decode(Bytes bytes) {
+                return bytes.toUtf8();
+            }
+        };
+        try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(1).startAndAwaitReady()) {
+            var people = cluster.node(0).map("people", Codecs.utf8(), Codecs.utf8());
+            var index = people.index("name", terms, MapIndex.Extractor.versioned("1", String::trim));
+            if (earlierEntries > 0) {
+                people.put("earlier", "Ann");
+            }
+            assertThat(index.count()).isEqualTo(earlierEntries);
+
+            down.set(true);
+            people.put("later", "Bob");
+            assertThatThrownBy(index::count).isInstanceOf(CodecException.class).hasMessageContaining("later");
+            down.set(false);
+
+            await().ignoreException(CodecException.class)
+                    .until(() -> index.equalTo("Bob").count() == 1);
+        }
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.index.IndexProtocol.IndexId;
 import io.elastickv.embedded.internal.watch.Decoder;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class IndexDefinition<T, K, V> {
     private final MapIndex.Extractor<? super V, ?> function;
     private final boolean multiple;
     private final Function<Bytes, String> keyNames;
+    private volatile @Nullable Object lastEncodedTerm;
 
     /**
      * Creates a definition.
@@ -124,6 +126,9 @@ public final class IndexDefinition<T, K, V> {
             try {
                 term = element == null ? null : encode(element);
             } catch (Exception e) { // An error, such as a lack of memory, says nothing about the term.
+                if (isCodecUnavailable(e)) {
+                    return failure(storeKey, "returned a term whose codec " + threw(e));
+                }
                 omission = "the codec " + threw(e);
             }
             if (term != null && term.length + storeKey.length > Rows.MAX_BYTES) {
@@ -140,6 +145,23 @@ public final class IndexDefinition<T, K, V> {
         return new Terms(ByteWriter.encode(out -> out.putEach(sorted, out::putRaw)), false, omission);
     }
 
+    /**
+     * Returns whether the codec fails for any term, as a codec does whose schema registry is down. Omitting the term
+     * would then hide the entry for ever, whereas a failure is retried.
+     */
+    private boolean isCodecUnavailable(Exception failure) {
+        Object encodable = lastEncodedTerm;
+        if (encodable == null) {
+            return failure instanceof IllegalStateException || failure instanceof UncheckedIOException;
+        }
+        try {
+            encode(encodable);
+            return false;
+        } catch (Exception e) {
+            return true;
+        }
+    }
+
     /** Describes an exception without its message, which may contain the user's value. */
     private static String threw(Throwable e) {
         return "threw " + e.getClass().getName()
@@ -151,7 +173,9 @@ public final class IndexDefinition<T, K, V> {
 
     @SuppressWarnings("unchecked") // The methods of DistributedMap ensure the type.
     private byte[] encode(Object term) {
-        return Rows.terminate(UnsafeBytes.array(codec.encode((T) term)));
+        byte[] encoded = Rows.terminate(UnsafeBytes.array(codec.encode((T) term)));
+        lastEncodedTerm = term;
+        return encoded;
     }
 
     /** Describes an entry that fails the queries. Runs the application's codec for keys. */
