@@ -204,7 +204,7 @@ final class BaseUpload {
             numbers.put(group, snapshot.stream);
             bytes += snapshot.bytes;
         }
-        writer.publish(start, numbers, bytes, task.retentionClock().millis(), task.presentRetention());
+        writer.publish(start, numbers, bytes, task.retentionClock().millis(), task.retention());
         LOG.debug(
                 "node {} has written a base of {} bytes to the meeting place",
                 context.config().name(),

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Shipped;
 import io.elastickv.embedded.internal.node.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.node.shipping.stored.LogItems;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
-import io.elastickv.embedded.internal.node.shipping.stored.RestorePoint;
+import io.elastickv.embedded.internal.node.shipping.stored.Retention;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLogWriter;
 import io.elastickv.embedded.internal.raft.EntryId;
@@ -51,6 +51,7 @@ final class LogShipper {
     private final NodeContext context;
     private final Environment environment;
     private final ShippingTask task;
+    private final Retention retention;
     private final LogUpkeep upkeep;
     private final BaseSchedule schedule;
     private final LogSource local;
@@ -78,6 +79,7 @@ final class LogShipper {
         this.task = task;
         this.context = task.context();
         this.environment = task.environment();
+        this.retention = task.retention();
         this.upkeep = new LogUpkeep(task);
         this.schedule = new BaseSchedule(task);
         this.local = task.local();
@@ -204,7 +206,7 @@ final class LogShipper {
         if (verifications.tryAcquire(now)) {
             open.verify(task.jobs());
         }
-        if (isRestorable(open.log()) && open.expire(task.retentionClock().millis(), task.presentRetention())) {
+        if (isRestorable(open.log()) && open.expire(task.retentionClock().millis(), retention)) {
             statesChanged(open);
         }
         schedule.erase(open);
@@ -237,10 +239,6 @@ final class LogShipper {
             cancelBase();
             hasGap = false;
         }
-        opened.log().points().stream()
-                .mapToLong(RestorePoint::millis)
-                .max()
-                .ifPresent(task.retentionClock()::onLogOpened);
         opened.uploadOn(task.jobs());
         task.place().reset();
         writer = opened;
@@ -308,7 +306,7 @@ final class LogShipper {
 
     /** Keeps the state before the next batch if such a state is due. */
     private void retainIfDue(ShippedLogWriter open) throws IOException {
-        if (open.retainIfDue(task.retentionClock().millis(), task.presentRetention())) {
+        if (open.retainIfDue(task.retentionClock().millis(), retention)) {
             statesChanged(open);
         }
     }

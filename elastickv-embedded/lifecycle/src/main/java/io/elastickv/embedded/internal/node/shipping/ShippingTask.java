@@ -63,11 +63,6 @@ record ShippingTask(
         return context.config().wallMillis().getAsLong();
     }
 
-    /** Returns the retention by which states may be dropped now. */
-    Retention presentRetention() {
-        return retentionClock.withDoubt(retention());
-    }
-
     Retention retention() {
         NodeConfig.Deployment settings = context.config().deployment();
         return Retention.of(settings.backupInterval(), settings.retainedBackups(), settings.retention());

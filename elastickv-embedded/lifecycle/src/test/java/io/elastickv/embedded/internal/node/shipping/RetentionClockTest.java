@@ -2,8 +2,6 @@ package io.elastickv.embedded.internal.node.shipping;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.node.shipping.stored.Retention;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class RetentionClockTest {
@@ -20,23 +18,6 @@ final class RetentionClockTest {
         assertThat(clock.millis()).isEqualTo(elapsed);
         error = 0;
         assertThat(clock.millis()).isEqualTo(elapsed);
-    }
-
-    @Test
-    void aClockThatIsAheadFromTheStartExpiresNothingEarlyForTenMinutes() {
-        Retention hour = Retention.of(Duration.ofMinutes(15), 4, Duration.ofHours(1));
-        error = DAY;
-        RetentionClock booted = new RetentionClock(() -> elapsed + error, () -> elapsed * 1_000_000);
-        elapsed += 2_000;
-        booted.onLogOpened(elapsed);
-        booted.onLogOpened(elapsed + DAY);
-
-        assertThat(booted.millis() - booted.withDoubt(hour).millis()).isEqualTo(elapsed - hour.millis());
-        error = 0;
-        assertThat(booted.withDoubt(hour)).isEqualTo(hour);
-        error = DAY;
-        elapsed += 600_000;
-        assertThat(booted.withDoubt(hour)).isEqualTo(hour);
     }
 
     @Test
