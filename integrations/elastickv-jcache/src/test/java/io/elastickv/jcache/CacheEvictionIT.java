@@ -179,6 +179,10 @@ class CacheEvictionIT {
         IntStream.range(0, 20).forEach(i -> cache.put("new" + i, LARGE));
         storeUnmarked("region", 15);
         Ballast.fill(cluster);
+        // Copies may keep 2 % of the stored data, and the ballast can overshoot the limit several times.
+        for (int i = 0; usedShare() > 1.5; i++) {
+            node.store().delete(Bytes.utf8("ballast" + i));
+        }
         var settings = new CodecConfiguration<>(Codecs.utf8(), Codecs.bytes());
         new EntryStore<>(manager("false"), "region", settings, false).alwaysGiveWay();
 
