@@ -216,6 +216,11 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         return publisher.status();
     }
 
+    /** Reports the known leader to the listener again. Must be called on the event loop. */
+    public void repeatLeader() {
+        publisher.repeatLeader();
+    }
+
     /** Returns the term of the last entry in the local log, or 0 if there is none. Thread-safe. */
     public long lastTerm() {
         List<TermRun> runs = log.termRuns();

@@ -55,6 +55,13 @@ final class StatusPublisher {
         }
     }
 
+    /** Notifies the listener of the last reported leader again. */
+    void repeatLeader() {
+        if (leaderNode != null) {
+            listener.leaderChanged(groupId, term, leaderNode);
+        }
+    }
+
     /** Notifies the listener if the committed configuration has changed, and publishes the status if it has changed. */
     void publish() {
         Configuration committed = committedNow();

@@ -129,6 +129,8 @@ public final class RunningReplicas {
             router.leasedReads().setLearner(shard, learns ? host.endpoint() : null);
             if (serves && serving.add(shard)) {
                 router.localAdded(shard, host.endpoint());
+                // Until now, a refused request could make the router forget the leader that the replica had reported.
+                host.group().repeatLeader();
             } else if (!serves && serving.remove(shard)) {
                 router.localGone(shard);
                 gone.accept(shard);
