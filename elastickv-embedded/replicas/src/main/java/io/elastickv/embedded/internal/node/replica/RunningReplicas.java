@@ -129,7 +129,7 @@ public final class RunningReplicas {
             router.leasedReads().setLearner(shard, learns ? host.endpoint() : null);
             if (serves && serving.add(shard)) {
                 router.localAdded(shard, host.endpoint());
-                // Until now, a refused request could make the router forget the leader that the replica had reported.
+                // A request that was refused before this point may have made the router forget the reported leader.
                 host.group().repeatLeader();
             } else if (!serves && serving.remove(shard)) {
                 router.localGone(shard);

@@ -54,6 +54,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +80,7 @@ final class LocalReplicasTest {
 
     private final Map<Integer, ShardHost> hosts = new ConcurrentHashMap<>();
     private final ShardMembers members = new ShardMembers();
+    private final List<String> reportedLeaders = new CopyOnWriteArrayList<>();
     private long nanos = -7;
     private int savesThatFit = Integer.MAX_VALUE;
     private NodeDirectory directory;
@@ -127,7 +129,14 @@ final class LocalReplicasTest {
                         log,
                         channel,
                         group -> loop,
-                        new NoOpListener(),
+                        new NoOpListener() {
+                            @Override
+                            public void leaderChanged(int groupId, long term, @Nullable String leader) {
+                                if (leader != null) {
+                                    reportedLeaders.add(leader);
+                                }
+                            }
+                        },
                         threads,
                         checkpoints,
                         new ServiceGate(),
@@ -456,6 +465,22 @@ final class LocalReplicasTest {
         assertThat(hosts.get(PARENT).stateMachine().unsafeChildren()).containsExactly(CHILD);
     }
 
+    /** A request that is refused before the replica serves makes the router forget the leader. */
+    @Test
+    void theLeaderIsReportedAgainWhenRequestsMayUseTheReplica() {
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
+        recovered = replicas.recover(layout, true);
+        loop.start();
+        replicas.start(host(PARENT), group -> group.leadership().campaign());
+        Awaitility.await("the election").until(() -> reportedLeaders.contains(SELF));
+        reportedLeaders.clear();
+
+        members.learn(PARENT, alone);
+        replicas.refresh(PARENT);
+
+        Awaitility.await().untilAsserted(() -> assertThat(reportedLeaders).containsExactly(SELF));
+    }
+
     /** The leader that requested the replica does not request it again. */
     @Test
     void aReplicaWhoseCreationAndRollbackFailedIsRemovedLater() throws IOException {
@@ -506,7 +531,7 @@ final class LocalReplicasTest {
     }
 
     /** A listener that ignores all events. */
-    static final class NoOpListener implements ChannelListener, GroupListener {
+    static class NoOpListener implements ChannelListener, GroupListener {
 
         @Override
         public void groupMessage(String from, int groupId, ByteBuffer payload) {}
