@@ -66,17 +66,10 @@ final class ElastickvCacheAutoConfiguration {
                 new NamedCaches<>(
                         named,
                         (name, own) -> own.map(found -> settings(found, all)).orElse(defaults),
-                        () -> storedNames(node)));
+                        () -> CacheRoom.of(node).storedSpringCaches()));
         declared.forEach(manager::getCache);
         named.names().forEach(manager::getCache);
         return manager;
-    }
-
-    private static List<String> storedNames(ElastickvNode node) {
-        return CacheRoom.of(node).storedCaches().stream()
-                .filter(map -> map.startsWith(CacheRoom.SPRING_PREFIX))
-                .map(map -> map.substring(CacheRoom.SPRING_PREFIX.length()))
-                .toList();
     }
 
     @Bean

@@ -64,13 +64,9 @@ final class StoredCaches {
 
     private Set<String> listIn(CacheRoom room) {
         try {
-            List<String> maps = room.storedCaches();
+            List<String> caches = room.storedSpringCaches();
             failed = false;
-            return maps.stream()
-                    .filter(map -> map.startsWith(CacheEntries.MAP_PREFIX))
-                    .map(map -> map.substring(CacheEntries.MAP_PREFIX.length()))
-                    .filter(isWanted)
-                    .collect(toUnmodifiableSet());
+            return caches.stream().filter(isWanted).collect(toUnmodifiableSet());
         } catch (ElastickvException e) {
             failed = true;
             throw e;

@@ -71,6 +71,14 @@ public interface CacheRoom {
         return List.of();
     }
 
+    /** Returns the names of the Spring caches among the {@link #storedCaches}, without their maps' prefix. */
+    default List<String> storedSpringCaches() {
+        return storedCaches().stream()
+                .filter(map -> map.startsWith(SPRING_PREFIX))
+                .map(map -> map.substring(SPRING_PREFIX.length()))
+                .toList();
+    }
+
     /**
      * Announces a cache to the nodes that evict. Neither blocks nor throws.
      *
