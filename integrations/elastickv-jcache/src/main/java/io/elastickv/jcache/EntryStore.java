@@ -54,7 +54,7 @@ final class EntryStore<K, V> {
     private volatile CacheLimits limits;
 
     /** Guarded by this object's monitor. */
-    private boolean givesWay;
+    private boolean alwaysEvictable;
 
     /** The starter's properties from which the limits were built. */
     private volatile Properties lookedUp;
@@ -92,7 +92,7 @@ final class EntryStore<K, V> {
                 if (latest != lookedUp) {
                     limits.eviction.close();
                     limits = new CacheLimits(node, map.name(), policies.settingsOf(name, latest), hasExpiryPolicy);
-                    if (givesWay) {
+                    if (alwaysEvictable) {
                         limits.eviction.alwaysGiveWay();
                     }
                     lookedUp = latest;
@@ -147,7 +147,7 @@ final class EntryStore<K, V> {
 
     /** Makes all entries, old and new, evictable whatever the setting says. Neither blocks nor throws. */
     synchronized void alwaysGiveWay() {
-        givesWay = true;
+        alwaysEvictable = true;
         limits.eviction.alwaysGiveWay();
     }
 

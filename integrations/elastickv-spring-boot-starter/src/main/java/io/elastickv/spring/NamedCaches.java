@@ -83,14 +83,14 @@ final class NamedCaches<T extends Record, S> implements ChangingSettings<S> {
     }
 
     private synchronized Current<T, S> add(String name) {
-        exist(List.of(name));
+        markExisting(List.of(name));
         return inUse.computeIfAbsent(name, any -> {
             Optional<T> own = named.open(name);
             return new Current<>(own, toSettings.apply(name, own), named.borrows(name));
         });
     }
 
-    private synchronized void exist(List<String> names) {
+    private synchronized void markExisting(List<String> names) {
         boolean relevant = false;
         for (String name : names) {
             relevant |= named.markInUse(name);
@@ -122,7 +122,7 @@ final class NamedCaches<T extends Record, S> implements ChangingSettings<S> {
 
     private void list() {
         try {
-            exist(storedNames.get());
+            markExisting(storedNames.get());
         } catch (RuntimeException e) {
             LOG.debug("The names of the caches could not be compared with the properties yet.", e);
             retryAtNanos = System.nanoTime() + RETRY_DELAY.toNanos();

@@ -68,8 +68,8 @@ final class MapCache implements Cache {
     }
 
     /**
-     * Reports a use of this cache, and follows a change of its settings. A clear is no use, because applications clear
-     * all listed caches.
+     * Reports a use of this cache, and applies any change of its settings. Clearing does not count as a use, because
+     * applications clear all listed caches.
      */
     @SuppressWarnings("ReferenceEquality") // The lookup returns the same object until the settings change.
     private void use(BooleanSupplier mayWait) {
@@ -90,7 +90,7 @@ final class MapCache implements Cache {
         use(() -> !ReactiveCallers.isCurrent());
     }
 
-    /** Returns the near cache, unless the settings have lost it. */
+    /** Returns the near cache, or null if the current settings have no near cache. */
     private @Nullable NearReads nearReads() {
         return entries.settings().nearCache().isPresent() ? near : null;
     }

@@ -22,14 +22,14 @@ public final class NodeAttributes {
             return describe("attribute name", name);
         } else if (value == null || value.length() > MAX_LENGTH) {
             return describe("attribute value", value);
-        } else if (!existing.containsKey(name) && countLike(name, existing) >= MAX_COUNT) {
+        } else if (!existing.containsKey(name) && countInSameGroup(name, existing) >= MAX_COUNT) {
             return "attribute " + name + ": a node has at most " + MAX_COUNT + " attributes";
         }
         return null;
     }
 
     /** The library's attributes are counted separately, so that they never take the place of the application's. */
-    private static long countLike(String name, Map<String, String> existing) {
+    private static long countInSameGroup(String name, Map<String, String> existing) {
         boolean ofLibrary = name.startsWith(LIBRARY_PREFIX);
         return existing.keySet().stream()
                 .filter(other -> other.startsWith(LIBRARY_PREFIX) == ofLibrary)

@@ -13,9 +13,9 @@ import java.util.function.Function;
 public interface ChangingSettings<S> extends Function<String, S> {
 
     /**
-     * Records that a cache is in use, and returns its settings. The result is the same object until they change.
+     * Records that a cache is in use, and returns its settings. Returns the same object until they change.
      *
-     * @param mayWait tells whether the caller may wait for the cluster; is rarely called
+     * @param mayWait returns whether the caller may wait for the cluster, and is called only if a wait is needed
      */
     S use(String name, BooleanSupplier mayWait);
 

@@ -55,7 +55,10 @@ final class ClassCode {
 
     private ClassCode() {}
 
-    /** Returns the classes that the constant pool names. Other names would change the versions of release 0.5.0. */
+    /**
+     * Returns the classes that the constant pool names. The result must stay the same as in release 0.5.0, because the
+     * versions of indexes depend on it.
+     */
     static Set<String> classesOf(byte[] file) throws IOException {
         ClassReader reader = new ClassReader(file);
         char[] buffer = new char[reader.getMaxStringLength()];

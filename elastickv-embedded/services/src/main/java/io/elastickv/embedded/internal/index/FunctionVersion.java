@@ -165,7 +165,7 @@ final class FunctionVersion extends ObjectOutputStream {
         if (Platform.contains(type) || type.getPackageName().equals("io.elastickv.codecs")) {
             return hasOwnMapper(part);
         }
-        // Nothing tells which method a plain lambda runs, so only its captured values can be noticed.
+        // The method of a lambda that is not serializable is unknown, so only its captured values can be detected.
         return type.isHidden()
                 ? type.getDeclaredFields().length > 0
                 : part instanceof Codec<?> || part instanceof Function<?, ?>;

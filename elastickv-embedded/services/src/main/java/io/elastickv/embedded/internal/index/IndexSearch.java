@@ -217,7 +217,7 @@ final class IndexSearch {
         List<SlotRange> unchecked = new ArrayList<>();
         for (Open shard : open) {
             boolean isSilent = !shard.has(Status.MISSING) && !shard.has(Status.NO_ROOM);
-            // The local index may be the only one that counts, and a query must not depend on that one alone.
+            // If only the local index can be trusted, the query scans when that index is late or has no room.
             boolean mayBypass = index.worker().definition.version.hasInputs() && shard.has(Status.MISSING);
             boolean isLate = leftNanos() < store.timeout().toNanos() / 2;
             if ((shard.has(Status.BEHIND) && !(mayBypass && isLate))

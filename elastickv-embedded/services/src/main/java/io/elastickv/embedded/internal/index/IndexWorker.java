@@ -241,7 +241,8 @@ final class IndexWorker {
                     if (abandoned) {
                         return;
                     }
-                    // Terms from a changed input stay in the index, even if the input later gets its old value again.
+                    // This call records any change. The index keeps the terms from a changed input, even if the input
+                    // later gets its old value again.
                     definition.version.mutable().haveChanged();
                 }
                 if ((lacksRoom || !wasComplete)
