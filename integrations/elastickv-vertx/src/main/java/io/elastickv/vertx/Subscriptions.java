@@ -112,11 +112,11 @@ final class Subscriptions {
                 .thenCompose(yes -> yes ? propagation.announce(key.partitionKey()) : CompletableFuture.allOf());
     }
 
-    /** Updates what Vert.x has cached for the addresses. An address without a route is read by its next lookup. */
+    /** Updates what Vert.x has cached for the addresses. Any other address is read by its next lookup. */
     private CompletableFuture<Void> refresh(List<String> addresses) {
         return worker.start(() -> CompletableFuture.allOf(addresses.stream()
                 .distinct()
-                .flatMap(address -> Stream.ofNullable(routes.get(address)))
+                .flatMap(address -> routeToUpdate(address).stream())
                 .map(Route::refresh)
                 .toArray(CompletableFuture<?>[]::new)));
     }
@@ -142,9 +142,16 @@ final class Subscriptions {
     private void changed(PartitionedMap.@Nullable Key<String, String> key) {
         if (key == null) {
             routes.values().forEach(Route::read);
-        } else if (routes.containsKey(key.partitionKey()) || listener.wantsUpdatesFor(key.partitionKey())) {
-            routes.computeIfAbsent(key.partitionKey(), Route::new).read();
+        } else {
+            routeToUpdate(key.partitionKey()).ifPresent(Route::read);
         }
+    }
+
+    /** Returns the route of an address that has been looked up, or for which the listener wants updates. */
+    private Optional<Route> routeToUpdate(String address) {
+        return routes.containsKey(address) || listener.wantsUpdatesFor(address)
+                ? Optional.of(routes.computeIfAbsent(address, Route::new))
+                : Optional.empty();
     }
 
     /**

@@ -270,6 +270,22 @@ final class ClusterManagerIT extends ServicesFixture {
         assertThat(knownAtCompletion.await()).isOne();
     }
 
+    /** The request can overtake the watch, which would otherwise be the first to report the address. */
+    @Test
+    void anInstanceConfirmsOnlyAfterUpdatingAListenerThatHasMadeNoLookup() {
+        var here = join(node);
+        answer(here, "earlier", "");
+        var late = join(client);
+        AtomicInteger known = consumersKnownTo(late, "earlier", () -> {});
+
+        node.members()
+                .call(Propagation.CALL, Propagation.REQUESTS, Codecs.int64())
+                .on(client.members().local(), List.of(here.getNodeId(), "earlier"))
+                .join();
+
+        assertThat(known).hasValue(1);
+    }
+
     @Test
     void aRegistrationAsksAgainUntilTheOtherInstanceConfirms() {
         var here = join(node);
