@@ -17,6 +17,10 @@ final class Processors {
     private static final ProcessorQuota QUOTA = new ProcessorQuota();
 
     private static long askedNanos = System.nanoTime() - SHARED_NANOS;
+    /** A small runtime image may lack the module that measures the processor time. */
+    private static final boolean HAS_FIGURES =
+            ModuleLayer.boot().findModule("jdk.management").isPresent();
+
     private static long hadNanos = -1;
     private static double answer = -1;
 
@@ -29,7 +33,7 @@ final class Processors {
     static synchronized double inUse() {
         long nowNanos = System.nanoTime();
         if (nowNanos - askedNanos >= SHARED_NANOS) {
-            answer = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+            answer = HAS_FIGURES && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
                     ? inUse(system, nowNanos - askedNanos)
                     : -1;
             askedNanos = nowNanos;
