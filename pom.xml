@@ -71,7 +71,7 @@
         <chronicle-wire.version>2026.7</chronicle-wire.version>
         <chronicle-posix.version>2026.3</chronicle-posix.version>
         <jnr-ffi.version>2.3.7</jnr-ffi.version>
-        <jna.version>5.19.1</jna.version>
+        <jnr-constants.version>0.10.4</jnr-constants.version>
         <rocksdb.version>11.14.0</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
         <!-- The sample on Spring Boot 3 runs on this version, and Spring Boot 3 uses Logback 1.5. -->
@@ -152,13 +152,12 @@
         <surefire.version>3.5.6</surefire.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-        <!-- The JVM flags that Chronicle Map requires. See "JVM flags" in docs/guide/embedding.md. -->
-        <chronicle.jvmFlags>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED</chronicle.jvmFlags>
-        <!-- Older JVMs refuse to start with these flags, so only the profiles jdk-23-and-newer and newer-jdk use
-             them. -->
+        <!-- These flags suppress the JVM's warnings about Chronicle Map. Older JVMs refuse to start with them, so only
+             the profiles jdk-23-and-newer and newer-jdk use them. -->
         <chronicle.newerJvmFlags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</chronicle.newerJvmFlags>
         <chronicle.jvmFlags.extra/>
-        <!-- The same packages in the form of the Add-Opens manifest entry, for the executable jars. -->
+        <!-- Releases up to 0.5.0 need these open packages for Chronicle Map. In a JVM that opens them, the default
+             storage may still use all of the memory (ADR 0115), as the released demo did. -->
         <manifest.addOpens>java.base/java.lang.reflect java.base/java.lang</manifest.addOpens>
 
         <test.jvmFlags>-Xmx1g ${test.pageFlags} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
@@ -333,6 +332,13 @@
                 <groupId>net.openhft</groupId>
                 <artifactId>posix</artifactId>
                 <version>${chronicle-posix.version}</version>
+                <exclusions>
+                    <!-- The library calls the operating system through jnr-ffi, unless a program asks for JNA. -->
+                    <exclusion>
+                        <groupId>net.java.dev.jna</groupId>
+                        <artifactId>*</artifactId>
+                    </exclusion>
+                </exclusions>
             </dependency>
             <dependency>
                 <groupId>com.github.jnr</groupId>
@@ -358,14 +364,9 @@
                 </exclusions>
             </dependency>
             <dependency>
-                <groupId>net.java.dev.jna</groupId>
-                <artifactId>jna</artifactId>
-                <version>${jna.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>net.java.dev.jna</groupId>
-                <artifactId>jna-platform</artifactId>
-                <version>${jna.version}</version>
+                <groupId>com.github.jnr</groupId>
+                <artifactId>jnr-constants</artifactId>
+                <version>${jnr-constants.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.slf4j</groupId>
@@ -483,8 +484,13 @@
             <optional>true</optional>
         </dependency>
         <!-- With "mvn test", other modules use the unshaded classes of elastickv-embedded, and therefore need
-             JGroups on the class path. This scope overrides that of a transitive dependency, so a module that needs
-             JGroups at run time must declare the dependency itself. -->
+             JGroups and Chronicle Map on the class path. This scope overrides that of a transitive dependency, so a
+             module that needs one of them at run time must declare the dependency itself. -->
+        <dependency>
+            <groupId>net.openhft</groupId>
+            <artifactId>chronicle-map</artifactId>
+            <scope>test</scope>
+        </dependency>
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups</artifactId>
@@ -579,7 +585,7 @@
                     <artifactId>maven-surefire-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${unit.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${unit.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${test.forks}</forkCount>
@@ -598,7 +604,7 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${it.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${it.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${it.forks}</forkCount>
@@ -923,7 +929,7 @@
                                 <configuration>
                                     <skip>${newer.jdk.skip}</skip>
                                     <jvm>${newer.jdk.home}/bin/java</jvm>
-                                    <argLine>${chronicle.jvmFlags} ${chronicle.newerJvmFlags} ${test.jvmFlags} ${unit.jvmFlags}</argLine>
+                                    <argLine>${chronicle.newerJvmFlags} ${test.jvmFlags} ${unit.jvmFlags}</argLine>
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
                                     <!-- Simulations are skipped. They run on one thread in virtual time, so a seed
                                          behaves the same on every JDK. -->

@@ -117,13 +117,19 @@
                             <!-- The tool stores no data, so it needs neither Chronicle Map nor its dependencies. -->
                             <artifactSet>
                                 <excludes>
-                                    <exclude>net.openhft:*</exclude>
-                                    <exclude>net.java.dev.jna:*</exclude>
                                     <exclude>com.github.jnr:*</exclude>
-                                    <exclude>com.squareup:javapoet</exclude>
                                     <exclude>org.ow2.asm:*</exclude>
                                 </excludes>
                             </artifactSet>
+                            <filters combine.children="append">
+                                <filter>
+                                    <artifact>io.elastickv:elastickv-embedded</artifact>
+                                    <excludes>
+                                        <exclude>io/elastickv/embedded/internal/shaded/openhft/**</exclude>
+                                        <exclude>io/elastickv/embedded/internal/shaded/javapoet/**</exclude>
+                                    </excludes>
+                                </filter>
+                            </filters>
                             <transformers>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">

@@ -44,40 +44,20 @@
             <artifactId>caffeine</artifactId>
             <optional>true</optional>
         </dependency>
+        <!-- The jar contains a relocated copy of Chronicle Map and of its Java dependencies (ADR 0115). -->
         <dependency>
             <groupId>net.openhft</groupId>
             <artifactId>chronicle-map</artifactId>
+            <optional>true</optional>
         </dependency>
-        <!-- Chronicle Map asks for old versions of these libraries, which would displace the versions that other
-             libraries need. For example, JNA 5.5.0 lacks Apple Silicon. Managed versions do not reach the application,
-             so these dependencies are direct. -->
-        <dependency>
-            <groupId>net.openhft</groupId>
-            <artifactId>chronicle-core</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>net.openhft</groupId>
-            <artifactId>chronicle-bytes</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>net.openhft</groupId>
-            <artifactId>chronicle-wire</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>net.openhft</groupId>
-            <artifactId>posix</artifactId>
-        </dependency>
+        <!-- Chronicle Map needs these libraries. Their native code cannot be relocated. -->
         <dependency>
             <groupId>com.github.jnr</groupId>
             <artifactId>jnr-ffi</artifactId>
         </dependency>
         <dependency>
-            <groupId>net.java.dev.jna</groupId>
-            <artifactId>jna</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>net.java.dev.jna</groupId>
-            <artifactId>jna-platform</artifactId>
+            <groupId>com.github.jnr</groupId>
+            <artifactId>jnr-constants</artifactId>
         </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>
@@ -197,6 +177,8 @@
                                     <include>org.jgroups:*</include>
                                     <include>com.github.ben-manes.caffeine:caffeine</include>
                                     <include>org.ow2.asm:asm</include>
+                                    <include>net.openhft:*</include>
+                                    <include>com.squareup:javapoet</include>
                                 </includes>
                             </artifactSet>
                             <filters combine.self="override">
@@ -216,6 +198,19 @@
                                     <artifact>org.ow2.asm:asm</artifact>
                                     <includes>
                                         <include>org/objectweb/asm/**</include>
+                                    </includes>
+                                </filter>
+                                <filter>
+                                    <artifact>net.openhft:*</artifact>
+                                    <includes>
+                                        <include>net/openhft/**</include>
+                                        <include>map.version</include>
+                                    </includes>
+                                </filter>
+                                <filter>
+                                    <artifact>com.squareup:javapoet</artifact>
+                                    <includes>
+                                        <include>com/squareup/javapoet/**</include>
                                     </includes>
                                 </filter>
                             </filters>
@@ -242,6 +237,28 @@
                                 <relocation>
                                     <pattern>^jg-messages$</pattern>
                                     <shadedPattern>io.elastickv.embedded.internal.shaded.jg-messages</shadedPattern>
+                                    <rawString>true</rawString>
+                                </relocation>
+                                <relocation>
+                                    <pattern>net.openhft</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.openhft</shadedPattern>
+                                </relocation>
+                                <relocation>
+                                    <pattern>com.squareup.javapoet</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.javapoet</shadedPattern>
+                                </relocation>
+                                <!-- Chronicle reads these files, and copies system.properties into the JVM's
+                                     properties. -->
+                                <relocation>
+                                    <pattern>^(map\.version|system\.properties)$</pattern>
+                                    <shadedPattern>io/elastickv/embedded/internal/shaded/openhft/$1</shadedPattern>
+                                    <rawString>true</rawString>
+                                </relocation>
+                                <!-- The copy and an application's own Chronicle must not share these system
+                                     properties. They start threads, create directories, or run the application's code. -->
+                                <relocation>
+                                    <pattern>^(chronicle\.\w+\.(disable|runnable)|background\.releaser|jvm\.resource\.tracing|project\.build\.directory)$</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.$1</shadedPattern>
                                     <rawString>true</rawString>
                                 </relocation>
                             </relocations>

@@ -17,8 +17,7 @@ metadata:
 data:
   ELASTICKV_DNS: app-headless:7801
   ELASTICKV_DATADIRECTORY: /data/elastickv
-  ELASTICKV_STORAGE: off-heap # Stores the data in Chronicle Map, which needs the two flags below.
-  JDK_JAVA_OPTIONS: --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED
+  ELASTICKV_STORAGE: off-heap # Lets the data in Chronicle Map use all of the pod's free memory.
   SERVER_ADDRESS: 0.0.0.0
 ---
 # Limits evictions, for example by kubectl drain. It does not apply to updates or to kubectl delete.

@@ -141,15 +141,13 @@
     <build>
         <finalName>shop</finalName>
         <plugins>
-            <!-- Off-heap storage needs access to two JDK packages. The manifest grants that access for "java -jar",
-                 and the jvmArguments below grant it for "mvn spring-boot:run". -->
+            <!-- From JDK 24 on, this manifest entry suppresses the warning about native code. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <configuration>
                     <archive>
                         <manifestEntries>
-                            <Add-Opens>${manifest.addOpens}</Add-Opens>
                             <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                         </manifestEntries>
                     </archive>
@@ -161,7 +159,6 @@
                 <version>${spring-boot-4.version}</version>
                 <configuration>
                     <classifier>app</classifier>
-                    <jvmArguments>${chronicle.jvmFlags}</jvmArguments>
                 </configuration>
                 <executions>
                     <execution>

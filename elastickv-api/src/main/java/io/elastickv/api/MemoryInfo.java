@@ -20,9 +20,9 @@ import java.util.OptionalLong;
  * @param node the name of the node
  * @param offHeap whether the node stores its values outside the heap
  * @param storedBytes the memory that the entries of the node's replicas use
- * @param usedBytes the number of bytes that count toward the node's memory limit. If the node stores values off the
- *     heap, this number is the memory of the whole process. If the node stores values on the heap, this number is the
- *     size of the stored entries.
+ * @param usedBytes the number of bytes that count toward the node's memory limit. If off-heap storage may use all of
+ *     the memory, this number is the memory of the whole process. With the heap storage, and with the limit that
+ *     off-heap storage has by default, this number is the size of the stored entries on the heap.
  * @param limitBytes the value of {@code usedBytes} at which the node becomes full, or empty if no limit is known
  * @param full whether the node has reached a limit, so that its shards refuse writes that add data
  */

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.NodeAttributes;
 import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.map.MapPolicies;
+import io.elastickv.embedded.internal.memory.StorageChoice;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -602,8 +603,10 @@ public final class Elastickv {
     }
 
     /**
-     * Sets where the node keeps values. The default is {@link StorageEngine#OFF_HEAP} if the JVM allows it. Otherwise,
-     * the node logs a warning and uses {@link StorageEngine#HEAP}.
+     * Sets where the node keeps values. The default is {@link StorageEngine#OFF_HEAP}, limited to a little more data
+     * than the heap could hold. If the memory has no room for that data beside the heap, or the JVM cannot run that
+     * engine, the default is {@link StorageEngine#HEAP}. If you choose {@code OFF_HEAP} yourself, the data may fill the
+     * {@linkplain #memoryLimit memory limit}.
      *
      * @param choice the storage engine
      * @return this builder
@@ -1023,8 +1026,8 @@ public final class Elastickv {
      * @return the running node, which the caller must close
      * @throws IllegalArgumentException if a setting is invalid or two settings conflict; the message names the settings
      * @throws IllegalStateException in any of these cases: (1) the port is in use; (2) the data directory cannot be
-     *     used; (3) the stored data cannot be read; (4) {@link StorageEngine#OFF_HEAP} was chosen, but the JVM lacks
-     *     the required flags. The message explains how to fix the problem.
+     *     used; (3) the stored data cannot be read; (4) {@link StorageEngine#OFF_HEAP} was chosen, but the JVM cannot
+     *     run it. The message explains how to fix the problem.
      */
     public ElastickvNode start() {
         deployment.check(network, replication != null, durability);
@@ -1043,7 +1046,11 @@ public final class Elastickv {
         if (directory != null) {
             DisposableHint.warning(config.name(), directory).ifPresent(LOG::warn);
         }
-        return replication == null ? startBuiltIn(config) : replication.start(config);
+        try {
+            return replication == null ? startBuiltIn(config) : replication.start(config);
+        } catch (IllegalStateException e) {
+            throw DefaultStorage.explain(e, config);
+        }
     }
 
     /** Starts a node of the built-in engine. The warning follows the start, which may take several attempts. */
@@ -1086,7 +1093,9 @@ public final class Elastickv {
         String secret = deployment.generatedSecret();
         NodeConfig.Network checked =
                 deployment.connect(network, storageless, secret).check(directory);
-        StorageEngine engine = engine(nodeName);
+        DefaultStorage chosen = storage == null && !storageless ? DefaultStorage.choose(memoryLimit) : null;
+        StorageEngine engine =
+                chosen != null ? chosen.engine() : Objects.requireNonNullElse(storage, StorageEngine.HEAP);
         return new NodeConfig(
                 nodeName,
                 new TreeMap<>(attributes),
@@ -1097,6 +1106,7 @@ public final class Elastickv {
                                 directory,
                                 SyncMode.valueOf(durability.name()),
                                 engine == StorageEngine.OFF_HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP,
+                                chosen != null ? chosen.choice() : StorageChoice.CONFIGURED,
                                 engine == StorageEngine.DISK,
                                 memoryLimit,
                                 acceptMemoryLoss,
@@ -1128,12 +1138,5 @@ public final class Elastickv {
                 deployment.config(storageless, secret),
                 deployment.environment,
                 wallMillis);
-    }
-
-    private StorageEngine engine(String nodeName) {
-        if (storage != null) {
-            return storage;
-        }
-        return storageless ? StorageEngine.HEAP : DefaultStorage.choose(nodeName);
     }
 }

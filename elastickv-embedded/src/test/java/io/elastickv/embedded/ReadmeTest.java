@@ -29,6 +29,16 @@ class ReadmeTest {
     private static final Pattern CLASS = Pattern.compile("class (\\w+)");
     private static final Pattern FLAG = Pattern.compile("--[a-z][-a-z]+=[^\\s`]+");
 
+    private static final String LOG_EVERYTHING_FROM_INFO = """
+            <configuration>
+                <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+                    <target>System.err</target>
+                    <encoder><pattern>%level %msg%n</pattern></encoder>
+                </appender>
+                <root level="INFO"><appender-ref ref="out"/></root>
+            </configuration>
+            """;
+
     @TempDir
     Path directory;
 
@@ -55,10 +65,7 @@ class ReadmeTest {
         return matcher.group(1);
     }
 
-    /**
-     * Returns the flags listed in the section "JVM flags". A flag that needs a newer Java version is included only if
-     * this JVM supports the flag.
-     */
+    /** Returns the flags listed in the section "JVM flags". Older JVMs neither know nor need them. */
     private static List<String> flags() throws IOException {
         String page = page("docs/guide/embedding.md");
         int start = page.indexOf("## JVM flags");
@@ -66,13 +73,10 @@ class ReadmeTest {
         String section = page.substring(start, page.indexOf("\n## ", start + 1));
         List<String> flags = new ArrayList<>();
         for (Matcher matcher = FLAG.matcher(section); matcher.find(); ) {
-            String flag = matcher.group();
-            if (flag.startsWith("--add-") || Runtime.version().feature() >= 23) {
-                flags.add(flag);
-            }
+            flags.add(matcher.group());
         }
-        assertThat(flags).anyMatch(flag -> flag.startsWith("--add-opens"));
-        return flags;
+        assertThat(flags).isNotEmpty();
+        return Runtime.version().feature() >= 23 ? flags : List.of();
     }
 
     private Path compile(String source, String folder) throws IOException {
@@ -111,17 +115,19 @@ class ReadmeTest {
     }
 
     @Test
-    void theSnippetRunsWithoutFlags() throws Exception {
-        assertRuns(snippet(), List.of());
+    void theSnippetStoresIntoChronicleMapAndWarnsOfNothing() throws Exception {
+        assertRuns(snippet(), flags());
         assertThat(Files.readString(directory.resolve("output")) + Files.readString(directory.resolve("errors")))
-                .contains("keeps its values on the heap", "--add-opens");
+                .contains("values off heap in Chronicle Map")
+                .doesNotContain("WARN");
     }
 
     @Test
-    void theOffHeapStorageRunsWithTheFlagsOfTheManual() throws Exception {
-        String source = snippet().replace(".start()", ".storage(io.elastickv.embedded.StorageEngine.OFF_HEAP).start()");
-        assertThat(source).isNotEqualTo(snippet());
-        assertRuns(source, flags());
+    void theSnippetUsesAHeapThatTakesMostOfTheMemory() throws Exception {
+        assertRuns(snippet(), List.of("-XX:MaxRAMPercentage=75"));
+        assertThat(Files.readString(directory.resolve("output")) + Files.readString(directory.resolve("errors")))
+                .contains("values on the heap", "but the process has only")
+                .doesNotContain("WARN");
     }
 
     private void assertRuns(String source, List<String> flags) throws Exception {
@@ -129,9 +135,12 @@ class ReadmeTest {
         String elsewhere = source.replace(".start()", ".address(\"127.0.0.1\", " + FreePorts.choose() + ").start()");
         assertThat(elsewhere).isNotEqualTo(source);
         Path classes = compile(elsewhere, "elsewhere");
+        // The tests' own configuration would suppress the log line of the start.
+        Path logging = Files.writeString(directory.resolve("logging.xml"), LOG_EVERYTHING_FROM_INFO);
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
+        command.add("-Dlogback.configurationFile=" + logging);
         command.add("-cp");
         command.add(classes + System.getProperty("path.separator") + classPath());
         command.add(className(source));

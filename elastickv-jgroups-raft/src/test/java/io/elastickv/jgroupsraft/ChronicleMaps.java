@@ -11,17 +11,17 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import net.openhft.chronicle.map.ChronicleMap;
 
 /** Reads a node's Chronicle Maps directly. The store does not expose the maps, so they are found by reflection. */
 final class ChronicleMaps {
 
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final List<ChronicleMap<?, ?>> found = new ArrayList<>();
+    private final List<Map<?, ?>> found = new ArrayList<>();
 
     private ChronicleMaps() {}
 
@@ -46,7 +46,8 @@ final class ChronicleMaps {
         if (object == null || !visited.add(object)) {
             return;
         }
-        if (object instanceof ChronicleMap<?, ?> map) {
+        // The class's package differs between the library's jar and a build that packages no jar.
+        if (object instanceof Map<?, ?> map && map.getClass().getSimpleName().equals("VanillaChronicleMap")) {
             found.add(map);
         } else if (object instanceof Collection<?> elements) {
             elements.forEach(this::visit);

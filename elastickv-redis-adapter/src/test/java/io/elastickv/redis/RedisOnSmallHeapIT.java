@@ -63,8 +63,6 @@ class RedisOnSmallHeapIT {
                         "-XX:+Use" + collector,
                         "-XX:+ExitOnOutOfMemoryError",
                         "-XX:TieredStopAtLevel=1",
-                        "--add-opens=java.base/java.lang=ALL-UNNAMED",
-                        "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Server.class.getName(),

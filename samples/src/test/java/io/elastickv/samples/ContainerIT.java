@@ -87,7 +87,7 @@ class ContainerIT {
                 demo.awaitReady();
                 assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
                 assertThat(RespConnection.once(redis + 1, "GET", "key")).isEqualTo("value");
-                assertThat(demo.err()).contains(denies ? "keeps its values on the heap" : "values off heap");
+                assertThat(demo.err()).contains(denies ? "denies access to sun.misc.Unsafe" : "values off heap");
                 // The client runs on the test's JDK and the demo runs on the other JDK. A successful connection proves
                 // that both JDKs derive the same key from the secret.
                 try (JarProcess client = JarProcess.client(

@@ -94,8 +94,8 @@ public final class ProcessMember {
                 "-XX:-BytecodeVerificationRemote",
                 "-XX:+UseSerialGC"));
         for (String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            // Passes on this JVM's flags, which the off-heap store needs.
-            if (argument.startsWith("--add-") || argument.startsWith("--sun-") || argument.startsWith("--enable-")) {
+            // Passes on the flags that suppress the warnings of newer JVMs.
+            if (argument.startsWith("--sun-") || argument.startsWith("--enable-")) {
                 command.add(argument);
             }
         }
@@ -117,7 +117,15 @@ public final class ProcessMember {
     private static List<String> classOptions(@Nullable String patch) {
         // A patched process cannot use the archive. Preparing it now avoids a pause in the middle of an upgrade.
         List<String> shared = SharedClasses.options();
-        return patch == null ? shared : List.of("-cp", patch + File.pathSeparator + CLASS_PATH);
+        if (patch == null) {
+            return shared;
+        }
+        // The patch may be a release up to 0.5.0, which needs these flags for Chronicle Map.
+        return List.of(
+                "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
+                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                "-cp",
+                patch + File.pathSeparator + CLASS_PATH);
     }
 
     /** Compiles modified library sources for use with the {@code patch} setting. */

@@ -99,7 +99,9 @@ final class Bootstrap {
                 storage == null
                         ? "no data here"
                         : "data in " + config.storage().dataDirectory() + ", "
-                                + storage.memory().describe());
+                                + config.storage()
+                                        .choice()
+                                        .after(storage.memory().describe()));
     }
 
     private void expectInitialVersion(ClusterLayout formed) {

@@ -101,7 +101,7 @@ public final class NodeStorage implements AutoCloseable {
                 .toList();
         this.stores = NodeStores.open(config, directory.path(), router::isActive);
         this.diagnostics = channel instanceof ClusterChannel real ? new RaftDiagnostics(self, real) : null;
-        this.memory = NodeStores.guard(config, config.storage().memoryLimit());
+        this.memory = NodeStores.guard(config);
         this.splitOffs = new SplitOffs(router::learn);
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts, context.peers(), router::isActive);
         this.reservations =

@@ -34,7 +34,7 @@ public class SmallHeapTest {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--add-") || flag.startsWith("--sun-") || flag.startsWith("--enable-"))
+                .filter(flag -> flag.startsWith("--sun-") || flag.startsWith("--enable-"))
                 .forEach(command::add);
         command.addAll(List.of(
                 "-Xmx" + HEAP_MIB + "m",

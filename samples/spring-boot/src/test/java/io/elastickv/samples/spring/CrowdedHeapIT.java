@@ -151,8 +151,6 @@ class CrowdedHeapIT {
                         "-XX:+Use" + collector + "GC",
                         "-XX:+ExitOnOutOfMemoryError",
                         "-XX:TieredStopAtLevel=1",
-                        "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
-                        "--add-opens=java.base/java.lang=ALL-UNNAMED",
                         "-cp",
                         System.getProperty("java.class.path"),
                         CrowdedShop.class.getName(),

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>What the guard measures depends on the storage. With heap storage, the guard compares the stored bytes with the
  * room that the {@link HeapBudget} leaves beside the application. With off-heap storage, the guard measures the memory
- * of the whole process, because the operating system kills a process that uses too much. Only one thread may call
- * {@link #poll}.
+ * of the whole process, because the operating system kills a process that uses too much. By default, however, off-heap
+ * data has a {@linkplain #limitedLikeHeap fixed limit}. Only one thread may call {@link #poll}.
  */
 public final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
@@ -65,6 +65,9 @@ public final class MemoryGuard {
     /** The {@link #usedHeapFraction} at which the data endangers the JVM, and at which indexes are dropped. */
     private static final double DANGER = 1.15;
 
+    /** The default limit for off-heap data exceeds the heap storage's limit by this factor. */
+    private static final double BEYOND_HEAP = 1.1;
+
     private final String node;
     private final long limitBytes;
     private final LongSupplier storedBytes;
@@ -77,6 +80,9 @@ public final class MemoryGuard {
 
     /** Set before the guard is published if the entries are on disk. The other fields then describe only the heap. */
     private @Nullable DiskGuard disk;
+
+    /** Set before the guard is published. If true, {@link #processBytes} measures only the data. */
+    private boolean likeHeap;
 
     /**
      * The amount of data that was stored when the process came near its memory limit.
@@ -152,6 +158,30 @@ public final class MemoryGuard {
         return guard;
     }
 
+    /**
+     * Returns a guard for off-heap storage that accepts a little more data than the heap storage would. The data counts
+     * with its size on the heap, so that a later start can still load the data into the heap.
+     */
+    public static MemoryGuard limitedLikeHeap(String node) {
+        MemoryGuard guard = limitedLikeHeap(
+                node,
+                (long) (BEYOND_HEAP * HEAP_BYTES),
+                () -> StoredBytes.OFF_HEAP.total() + StoredBytes.SAVED_OFF_HEAP.total() + StoredBytes.HEAP.total());
+        guard.budget = HeapBudget.JVM;
+        return guard;
+    }
+
+    static MemoryGuard limitedLikeHeap(String node, long maxBytes, LongSupplier storedBytes) {
+        MemoryGuard guard = new MemoryGuard(node, (long) Math.ceil(maxBytes / HIGH), storedBytes, storedBytes);
+        guard.likeHeap = true;
+        return guard;
+    }
+
+    /** Returns the amount of memory at which the off-heap storage is full. */
+    private long highBytes() {
+        return (long) (HIGH * limitBytes);
+    }
+
     /** Returns the most data that the heap may hold, however little the application uses. */
     private long maxHeapBytes() {
         return processBytes == null ? limitBytes : heapBytes;
@@ -164,7 +194,7 @@ public final class MemoryGuard {
 
     /** Returns a future that completes when {@link #room} reliably says whether a replica fits. Never fails. */
     public CompletableFuture<?> whenRoomIsKnown(DataSize replica) {
-        return budget == null
+        return budget == null || likeHeap
                 ? CompletableFuture.completedFuture(true)
                 : budget.whenKnownToFit(room().heapBytes(replica));
     }
@@ -186,11 +216,14 @@ public final class MemoryGuard {
             return "values on the heap, using up to " + (limitBytes >> 20) + " MiB of " + heap
                     + " as far as the application leaves room";
         }
-        return "values off heap, in addition to " + heap
-                + (limitBytes == ProcessMemory.UNLIMITED
-                        ? ", with no known memory limit"
-                        : ", until the process uses " + ((long) (HIGH * limitBytes) >> 20) + " of its "
-                                + (limitBytes >> 20) + " MiB");
+        String offHeap = "values off heap in Chronicle Map, in addition to " + heap;
+        if (likeHeap) {
+            return offHeap + ", using up to " + (highBytes() >> 20) + " MiB";
+        }
+        return limitBytes == ProcessMemory.UNLIMITED
+                ? offHeap + ", with no known memory limit"
+                : offHeap + ", until the process uses " + (highBytes() >> 20) + " of its " + (limitBytes >> 20)
+                        + " MiB";
     }
 
     /**
@@ -245,9 +278,8 @@ public final class MemoryGuard {
         if (processBytes == null) {
             return new MemoryInfo(node, false, stored, stored, OptionalLong.of(heapLimit()), full);
         }
-        OptionalLong limit = limitBytes == ProcessMemory.UNLIMITED
-                ? OptionalLong.empty()
-                : OptionalLong.of((long) (HIGH * limitBytes));
+        OptionalLong limit =
+                limitBytes == ProcessMemory.UNLIMITED ? OptionalLong.empty() : OptionalLong.of(highBytes());
         // The memory of the process is reported as 0 if the operating system does not reveal it.
         return new MemoryInfo(node, true, stored, Math.max(stored, processBytes.getAsLong()), limit, full);
     }
@@ -293,12 +325,16 @@ public final class MemoryGuard {
         if (processBytes == null) {
             return new MemoryRoom(false, new Pool(heapLimit - stored + historyBytes, heapLimit), Pool.UNLIMITED);
         }
+        if (likeHeap) {
+            // The room is reported as heap, so that other nodes estimate a replica's size in the same way.
+            return new MemoryRoom(false, new Pool(highBytes() - stored + historyBytes, highBytes()), Pool.UNLIMITED);
+        }
         Pool heap = new Pool(heapLimit - storedOnHeap.getAsLong(), heapLimit);
         long used = processBytes.getAsLong();
         if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
         }
-        long high = (long) (HIGH * limitBytes);
+        long high = highBytes();
         // The application itself may use so much memory that no room is left for the store. Even then, let the store
         // hold data up to 5 % of the memory limit (NEGLIGIBLE). This allowance ends when the whole process reaches 95 %
         // of the limit (CRITICAL).
@@ -322,7 +358,11 @@ public final class MemoryGuard {
         }
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
-        capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);
+        if (likeHeap) {
+            capacityBytes = highBytes();
+        } else {
+            capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);
+        }
         reached = reached != null ? reached : diskShortage;
         if ((reached != null) == full) {
             return polledWriteLimit != limitBefore;
@@ -369,7 +409,7 @@ public final class MemoryGuard {
         } else if (ceilingBytes != Long.MAX_VALUE) {
             return Math.min(capacityBytes, ceilingBytes);
         }
-        long current = stored + (long) (HIGH * limitBytes) - used;
+        long current = stored + highBytes() - used;
         return stored < RESUME_BELOW * EVICT_ABOVE * capacityBytes ? current : Math.max(capacityBytes, current);
     }
 
@@ -402,7 +442,12 @@ public final class MemoryGuard {
                             + (limitBytes < heapBytes ? "memoryLimit." : "-Xmx.")
                     : null;
         }
-        if (fillsProcess(stored, processBytes)) {
+        if (likeHeap && reaches(stored, highBytes())) {
+            return "The entries have reached the default limit of " + (highBytes() >> 20) + " MiB, which follows from"
+                    + " the size of the heap. Delete data, add nodes, or set the storage to OFF_HEAP, with which the"
+                    + " data may use all free memory.";
+        }
+        if (!likeHeap && fillsProcess(stored, processBytes)) {
             return "The process uses " + (processBytes.getAsLong() >> 20) + " MiB of its memory limit of "
                     + (limitBytes >> 20) + " MiB. Delete data, add nodes, or raise memoryLimit or the limit of the"
                     + " container.";

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 
 /** Reads the memory limit and the memory usage of this process on Linux. On other systems, both are unknown. */
 public final class ProcessMemory {
-    static final long UNLIMITED = Long.MAX_VALUE;
+    /** The limit that is reported if none is known. */
+    public static final long UNLIMITED = Long.MAX_VALUE;
 
     private final Path root;
     private volatile long lastUsedBytes;

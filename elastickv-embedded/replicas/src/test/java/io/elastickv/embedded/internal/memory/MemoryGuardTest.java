@@ -8,6 +8,7 @@ import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,30 @@ final class MemoryGuardTest {
         used = process;
         guard.poll();
         return guard.isFull();
+    }
+
+    @Test
+    void theDefaultLimitForOffHeapDataWorksLikeTheLimitOfTheHeap() {
+        MemoryGuard limited = MemoryGuard.limitedLikeHeap("n", 1_000, () -> stored);
+        LongPredicate isFull = bytes -> {
+            stored = bytes;
+            limited.poll();
+            return limited.isFull();
+        };
+
+        assertThat(isFull.test(800)).isFalse();
+        assertThat(limited.bytesToEvict()).isZero();
+        assertThat(limited.headroomBytes()).isEqualTo(200);
+        assertThat(limited.usedFraction()).isEqualTo(0.8);
+        assertThat(limited.room().offHeap()).isFalse();
+        assertThat(limited.usage().offHeap()).isTrue();
+        assertThat(isFull.test(999)).isFalse();
+        assertThat(limited.bytesToEvict()).isPositive();
+        assertThat(isFull.test(1_000)).isTrue();
+        assertThat(isFull.test(1_200)).isTrue();
+        assertThat(limited.usage().limitBytes()).hasValue(1_000);
+        assertThat(isFull.test(900)).isTrue();
+        assertThat(isFull.test(899)).isFalse();
     }
 
     @Test

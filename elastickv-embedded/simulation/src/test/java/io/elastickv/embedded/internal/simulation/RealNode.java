@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.memory.StorageChoice;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.node.NodeServices;
@@ -137,6 +138,7 @@ final class RealNode extends SimulatedProcess {
                         temporaryDirectory().resolve("/" + machine.name),
                         scenario.syncMode(),
                         StorageKind.HEAP,
+                        StorageChoice.CONFIGURED,
                         false,
                         null,
                         false,

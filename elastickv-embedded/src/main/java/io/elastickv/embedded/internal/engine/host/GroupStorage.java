@@ -71,7 +71,7 @@ final class GroupStorage implements AutoCloseable {
      */
     static MemoryGuard checkedMemory(NodeConfig config) {
         NodeDisk.checkStorageEngine(config);
-        return NodeStores.guard(config, config.storage().memoryLimit());
+        return NodeStores.guard(config);
     }
 
     /**

@@ -185,7 +185,8 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
                 engine.status().members().names(),
                 storage == null
                         ? "no data here"
-                        : "data in " + storage.directory.path() + ", " + storage.memory.describe());
+                        : "data in " + storage.directory.path() + ", "
+                                + config.storage().choice().after(storage.memory.describe()));
         lifecycle.settle();
         threads.control(roster::broadcast);
     }

@@ -83,7 +83,7 @@ final class ReplicaRebuilder {
         this.access = access;
         this.place = place;
         NodeConfig config = access.context().config();
-        this.room = NodeStores.guard(config, config.storage().memoryLimit())::room;
+        this.room = NodeStores.guard(config)::room;
     }
 
     /** Continues a rebuild in the background. Call this method repeatedly while the rebuild is running. */

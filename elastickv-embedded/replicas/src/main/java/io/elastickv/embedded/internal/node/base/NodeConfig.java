@@ -4,6 +4,7 @@ import io.elastickv.api.MapPolicy;
 import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.ScalingPolicy;
 import io.elastickv.embedded.internal.common.WaitMode;
+import io.elastickv.embedded.internal.memory.StorageChoice;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
@@ -121,6 +122,7 @@ public record NodeConfig(
      * @param dataDirectory the data directory, or null if the node is storage-less
      * @param durability how durable a write must be before it is acknowledged
      * @param engine the engine that keeps values in memory
+     * @param choice why the node uses that engine
      * @param onDisk whether the shards' entries are on disk instead
      * @param memoryLimit the number of bytes that the process may use, or null to use the system's limit
      * @param acceptMemoryLoss whether the node continues even if acknowledged writes may have been lost. Writes that
@@ -134,6 +136,7 @@ public record NodeConfig(
             @Nullable Path dataDirectory,
             SyncMode durability,
             StorageKind engine,
+            StorageChoice choice,
             boolean onDisk,
             @Nullable Long memoryLimit,
             boolean acceptMemoryLoss,
@@ -161,6 +164,7 @@ public record NodeConfig(
                     dataDirectory,
                     durability,
                     engine,
+                    choice,
                     onDisk,
                     memoryLimit,
                     acceptMemoryLoss,

@@ -52,10 +52,7 @@ public final class SnapshotMemory {
 
     /** Returns the instance for a node. */
     public static SnapshotMemory of(NodeConfig config) {
-        return new SnapshotMemory(
-                NodeStores.guard(config, config.storage().memoryLimit())::room,
-                NodeStores.guard(config, null)::room,
-                NEGLIGIBLE);
+        return new SnapshotMemory(NodeStores.guard(config)::room, NodeStores.physicalGuard(config)::room, NEGLIGIBLE);
     }
 
     /**

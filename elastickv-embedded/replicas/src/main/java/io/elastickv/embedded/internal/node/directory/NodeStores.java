@@ -92,12 +92,19 @@ public final class NodeStores implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns a guard that detects when the node's storage is full.
-     *
-     * @param memoryLimit the memory that the process may use, or null for the operating system's limit
-     */
-    public static MemoryGuard guard(NodeConfig config, @Nullable Long memoryLimit) {
+    /** Returns a guard that detects when the node's storage is full. */
+    public static MemoryGuard guard(NodeConfig config) {
+        return config.storage().choice().limitedLikeHeap()
+                ? MemoryGuard.limitedLikeHeap(config.name())
+                : guard(config, config.storage().memoryLimit());
+    }
+
+    /** Returns a guard that knows only the limits of the JVM and the operating system. */
+    public static MemoryGuard physicalGuard(NodeConfig config) {
+        return guard(config, null);
+    }
+
+    private static MemoryGuard guard(NodeConfig config, @Nullable Long memoryLimit) {
         Path directory = config.storage().dataDirectory();
         return config.storesOnDisk() && directory != null
                 ? MemoryGuard.ofDisk(config.name(), () -> DiskSpace.of(directory), memoryLimit)

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.memory.StorageChoice;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.LinkFilter;
@@ -41,6 +42,7 @@ public final class NodeConfigs {
                         directory,
                         SyncMode.FSYNC,
                         storage,
+                        StorageChoice.CONFIGURED,
                         false,
                         null,
                         acceptMemoryLoss,

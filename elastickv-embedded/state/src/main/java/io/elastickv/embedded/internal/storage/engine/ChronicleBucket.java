@@ -32,6 +32,9 @@ final class ChronicleBucket implements Bucket {
     private static final int VERSION_OFFSET = 1;
     private static final int EXPIRY_OFFSET = VERSION_OFFSET + Long.BYTES;
 
+    /** How much less an entry takes than on the heap. The longest header keeps the estimate from being too high. */
+    private static final int SAVED_BYTES = HeapBucket.ENTRY_OVERHEAD_BYTES - headerBytes(true);
+
     /**
      * The size of a reference to a large value, which is stored in pieces. A reference is the value's ID (a long) and
      * an int. In the value's entry, the int is the total length. In the key of a piece, the int identifies the piece.
@@ -55,6 +58,7 @@ final class ChronicleBucket implements Bucket {
     private final Lock readLock = lock.readLock();
     private final Lock writeLock = lock.writeLock();
     private final StoredBytes.Account account = StoredBytes.OFF_HEAP.open();
+    private final StoredBytes.Account saved = StoredBytes.SAVED_OFF_HEAP.open();
     private final int pieceBytes;
     private final ChronicleTable entries;
     private final ChronicleTable pieces;
@@ -118,6 +122,7 @@ final class ChronicleBucket implements Bucket {
                     : encode(version, expiresAtMillis, IS_LARGE, reference(writePieces(value), value.length));
             Header old = entries.write(key, entry, ChronicleBucket::readHeader);
             account.add(bytesOf(key, value.length, expiresAtMillis) - bytesOf(key, old));
+            saved.add(old == null ? SAVED_BYTES : 0);
             return removePieces(old);
         } finally {
             endWrite();
@@ -149,6 +154,7 @@ final class ChronicleBucket implements Bucket {
         try {
             Header old = entries.remove(key, ChronicleBucket::readHeader);
             account.add(-bytesOf(key, old));
+            saved.add(old == null ? 0 : -SAVED_BYTES);
             return removePieces(old);
         } finally {
             endWrite();
@@ -208,6 +214,7 @@ final class ChronicleBucket implements Bucket {
             entries.close();
             pieces.close();
             account.clear();
+            saved.clear();
         } finally {
             endWrite();
         }

@@ -7,18 +7,22 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodHandles;
+import net.openhft.chronicle.core.Jvm;
+import net.openhft.chronicle.core.internal.ClassUtil;
 import net.openhft.chronicle.hash.VanillaGlobalMutableState;
+import net.openhft.chronicle.hash.impl.util.Cleaner;
 import net.openhft.compiler.CachedCompiler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets Chronicle Map run without a Java compiler, by defining precompiled classes in Chronicle's packages under the
- * names that Chronicle looks up.
+ * Lets Chronicle Map run without a Java compiler and without JVM flags, by defining precompiled classes in Chronicle's
+ * packages under the names that Chronicle looks up. The library's jar contains a relocated copy of Chronicle, so the
+ * replacements do not affect an application that uses Chronicle itself (ADR 0115).
  *
- * <p>The replacement classes cannot be shipped in Chronicle's packages, because a package must not be split between two
- * Java modules. They are therefore compiled in this package. At run time, {@code ChronicleClasses} reads each class
- * file and replaces the class name in the constant pool (Java Virtual Machine Specification, section 4.4).
+ * <p>The replacement classes are compiled in this package, so that they also take effect in a build that packages no
+ * jar. At run time, {@code ChronicleClasses} reads each class file and replaces the class name in the constant pool
+ * (Java Virtual Machine Specification, section 4.4).
  */
 final class ChronicleClasses {
 
@@ -31,16 +35,24 @@ final class ChronicleClasses {
     private ChronicleClasses() {}
 
     /**
-     * Defines the replacement classes. If a definition fails, Chronicle compiles or loads its own class instead. Must
-     * be called once, before the first Chronicle Map is created.
+     * Defines the replacement classes. If a definition fails, Chronicle uses its own class, which may make
+     * {@link StorageKind#checkStart} fail. Must be called once, before the first Chronicle Map is created.
      */
     static void define() {
         define(
                 ChronicleMutableState.class,
                 VanillaGlobalMutableState.class,
                 VanillaGlobalMutableState.class.getSimpleName() + "$$Native");
-        if (ModuleLayer.boot().findModule("jdk.compiler").isEmpty()) {
-            define(ChronicleCompiler.class, CachedCompiler.class, "CompilerUtils");
+        define(ChronicleCompiler.class, CachedCompiler.class, "CompilerUtils");
+        define(ChronicleAccess.class, ClassUtil.class, "ClassUtil$SetAccessibleHolder");
+        define(ChronicleCleaner.class, Cleaner.class, "CleanerUtils");
+        define(ChronicleBuffers.class, Jvm.class, "Jvm$MaxMemoryHolder");
+        try {
+            // This package has no other class than its description and the class that is replaced.
+            String description = Jvm.class.getPackageName() + ".cleaner.package-info";
+            define(ChronicleBuffers.class, Class.forName(description), "CleanerServiceLocator");
+        } catch (ClassNotFoundException e) {
+            LOG.debug("Chronicle will load its own cleaner for direct buffers", e);
         }
     }
 

@@ -3,9 +3,8 @@ package io.elastickv.embedded.internal.storage.engine;
 import net.openhft.compiler.CachedCompiler;
 
 /**
- * Replaces Chronicle's {@code CompilerUtils} in a JVM that has no Java compiler, which is common in container images.
- * Without a compiler, {@code CompilerUtils} fails to initialize. Chronicle Map accesses that class even if there is
- * nothing to compile.
+ * Replaces Chronicle's {@code CompilerUtils}, which fails to initialize unless the JVM has a Java compiler and opens
+ * the compiler's internals. Chronicle Map accesses that class even if there is nothing to compile.
  *
  * <p>This class needs only the field {@link #CACHED_COMPILER}, because Chronicle Map reads nothing else from
  * {@code CompilerUtils}. {@link ChronicleClasses} defines a copy of this class under the name that Chronicle looks up.

@@ -2,12 +2,9 @@ package io.elastickv.embedded.internal.storage.engine;
 
 import io.elastickv.embedded.internal.common.Environment;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.logging.Filter;
-import java.util.logging.Logger;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import net.openhft.chronicle.core.shutdown.PriorityHook;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * Initializes Chronicle's JVM-wide state without leaving threads or shutdown hooks that refer to the application's
@@ -15,60 +12,31 @@ import org.slf4j.LoggerFactory;
  */
 final class ChronicleStart {
 
-    private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(ChronicleStart.class);
-
-    /** The class that warns, when it is initialized, that some JDK internals are inaccessible. */
-    private static final String CLEANER_CLASS =
-            "net.openhft.chronicle.core.internal.cleaner.ReflectionBasedByteBufferCleanerService";
-
-    private static final String RELEASER_PROPERTY = "background.releaser";
+    private static boolean started;
 
     private ChronicleStart() {}
 
-    /** Initializes Chronicle. Must be called once, before the first Chronicle Map is created. */
-    static void start() {
+    /**
+     * Initializes Chronicle, unless that has been done. Must be called before any other use of Chronicle.
+     *
+     * <p>The build renames these system properties here and in the relocated Chronicle, so an application's own
+     * Chronicle does not see them.
+     */
+    static synchronized void start() {
+        if (started) {
+            return;
+        }
         System.setProperty("chronicle.announcer.disable", "true");
         System.setProperty("chronicle.analytics.disable", "true");
-        // Elastickv does not need the JDK internals that the cleaner warns about. The warning is suppressed only during
-        // the initialization, so that the application's logging stays as it was.
-        Logger cleanerLog = Logger.getLogger(CLEANER_CLASS);
-        Filter before = cleanerLog.getFilter();
-        cleanerLog.setFilter(message -> false);
-        try {
-            ChronicleClasses.define();
-            startAffinity();
-            startReleaserWithoutThread();
-            startCleaner();
-        } finally {
-            cleanerLog.setFilter(before);
-        }
-    }
-
-    private static void startCleaner() {
-        try {
-            Class.forName(CLEANER_CLASS);
-        } catch (ClassNotFoundException e) {
-            // The application uses another version of Chronicle, which cannot give this warning.
-        }
-    }
-
-    /**
-     * Initializes the thread affinity library without leaking the application's class loader. The library runs an
-     * external program, and the JDK starts a thread that waits for the program. That thread inherits the context class
-     * loader and lives for another minute. This method therefore makes the system class loader the context class loader
-     * during the initialization.
-     */
-    private static void startAffinity() {
-        Thread thread = Thread.currentThread();
-        ClassLoader loader = thread.getContextClassLoader();
-        thread.setContextClassLoader(ClassLoader.getSystemClassLoader());
-        try {
-            Class.forName("net.openhft.affinity.Affinity");
-        } catch (ClassNotFoundException | LinkageError e) {
-            LOG.debug("the thread affinity library is not available; Chronicle runs without it", e);
-        } finally {
-            thread.setContextClassLoader(loader);
-        }
+        // The thread that closes a map frees the map's memory. By default, Chronicle would free memory on a background
+        // thread and in a shutdown hook, which both remain until the JVM exits.
+        System.setProperty("background.releaser", "false");
+        // Chronicle creates directories that an in-memory map does not use. It cannot create them below a file.
+        System.setProperty("project.build.directory", System.getProperty("java.home") + "/lib/modules");
+        ChronicleClasses.define();
+        BackgroundResourceReleaser.releasePendingResources(); // Initializes the class, which registers the hook.
+        PriorityHook.clear();
+        started = true;
     }
 
     /**
@@ -89,31 +57,6 @@ final class ChronicleStart {
         }
         if (failure.get() instanceof Error e) {
             throw e;
-        }
-    }
-
-    /**
-     * Disables Chronicle's background releaser, so that the thread that closes a map also frees the map's memory. By
-     * default, Chronicle frees memory on a background thread and in a shutdown hook. The thread and the hook would
-     * remain until the JVM exits.
-     *
-     * <p>If other code in the JVM has already started Chronicle's thread for freeing memory, that thread keeps running.
-     */
-    private static void startReleaserWithoutThread() {
-        boolean first = PriorityHook.getRegisteredHook() == null;
-        String before = System.getProperty(RELEASER_PROPERTY);
-        System.setProperty(RELEASER_PROPERTY, "false");
-        try {
-            BackgroundResourceReleaser.releasePendingResources(); // Initializes the class, which reads the property.
-        } finally {
-            if (before == null) {
-                System.clearProperty(RELEASER_PROPERTY);
-            } else {
-                System.setProperty(RELEASER_PROPERTY, before);
-            }
-        }
-        if (first) {
-            PriorityHook.clear();
         }
     }
 }

@@ -22,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChronicleTable {
 
+    static {
+        ChronicleStart.start();
+    }
+
     /** The largest capacity of one map. A part that outgrows this capacity is divided. */
     static final long MAX_MAP_BYTES = 32 << 20;
 

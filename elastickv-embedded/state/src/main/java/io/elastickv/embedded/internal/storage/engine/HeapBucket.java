@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket on the heap, for JVMs that were started without the flags that Chronicle Map needs. */
+/** A bucket on the heap. */
 final class HeapBucket implements Bucket {
 
     /** The size of the hash map's node and table cell, the two wrapper objects, and the two array headers. */
-    private static final int ENTRY_OVERHEAD_BYTES = 136;
+    static final int ENTRY_OVERHEAD_BYTES = 136;
 
     /**
      * The maximum number of entries in a table that may be shrunk. Shrinking copies all entries to a smaller table, and

@@ -1,43 +1,24 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.Arrays;
-import java.util.Properties;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The kind of memory in which a replica stores its entries. */
 public enum StorageKind {
-    /** Stores entries in Chronicle Map, where the garbage collector does not see them. Needs JVM flags. */
+    /** Stores entries in Chronicle Map, where the garbage collector does not see them. */
     OFF_HEAP,
-    /** Stores entries as Java objects. Needs no JVM flags, but uses more memory and garbage collection time. */
+    /** Stores entries as Java objects, which takes more memory and garbage collection time. */
     HEAP;
 
-    private static final String FLAGS =
-            "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED" + " --add-opens=java.base/java.lang=ALL-UNNAMED";
-
-    private static final String NEWER_FLAGS =
-            " --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED";
-
-    /** The version of Chronicle Map that this library is built and tested with. */
-    static final String CHRONICLE_VERSION = "2026.1";
+    private static final String ALLOW_UNSAFE = "--sun-misc-unsafe-memory-access=allow";
 
     private static volatile boolean probed;
-
-    /** Returns the JVM flags for {@link #OFF_HEAP} in the given Java version, including flags that silence warnings. */
-    public static String requiredFlags(int featureVersion) {
-        return featureVersion >= 23
-                ? FLAGS + NEWER_FLAGS
-                : featureVersion == 22 ? FLAGS + " --enable-native-access=ALL-UNNAMED" : FLAGS;
-    }
 
     /**
      * Checks that the engine works in this JVM, and warms the engine up. The first call takes about a second.
      *
-     * @throws StorageException if the engine does not work; the message names the missing flags or the libraries
+     * @throws StorageException if the engine does not work; the message names the cause
      */
     public void checkStart() {
         if (this == HEAP || probed) {
@@ -45,7 +26,10 @@ public enum StorageKind {
         }
         checkModule("java.compiler"); // Chronicle needs this module's interfaces, but compiles nothing.
         checkModule("jdk.unsupported");
-        checkOpen("java.lang.reflect", "java.lang");
+        if ("deny".equals(System.getProperty("sun.misc.unsafe.memory.access"))) {
+            throw new StorageException(
+                    message("this JVM denies access to sun.misc.Unsafe", "Start the JVM with " + ALLOW_UNSAFE));
+        }
         try {
             ChronicleStart.runOnTemporaryThread(this::probe);
             probed = true;
@@ -55,8 +39,6 @@ public enum StorageKind {
     }
 
     private void probe() {
-        ChronicleProbe.run();
-        // Link the remaining calls to Chronicle, so that a missing method cannot stop a running node.
         Bucket bucket = newBucket(StorageOptions.DEFAULTS, null);
         try {
             byte[] probe = {1};
@@ -81,30 +63,11 @@ public enum StorageKind {
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        if ("deny".equals(System.getProperty("sun.misc.unsafe.memory.access"))) {
-            return message("Chronicle Map does not start in this JVM, which denies access to sun.misc.Unsafe");
-        }
-        return "The off-heap storage cannot be used: Chronicle Map failed its check with " + cause
-                + ". The class path has "
-                + Stream.of("map", "core", "bytes", "wire", "algorithms")
-                        .map(name -> library("chronicle-" + name))
-                        .collect(Collectors.joining(", "))
-                + ". Use net.openhft:chronicle-map " + CHRONICLE_VERSION
-                + " with its dependencies, or choose the heap storage, StorageEngine.HEAP, which reads the same files.";
-    }
-
-    /** Returns the name and the version of one of Chronicle's libraries. */
-    static String library(String artifact) {
-        Properties pom = new Properties();
-        try (InputStream in =
-                StorageKind.class.getResourceAsStream("/META-INF/maven/net.openhft/" + artifact + "/pom.properties")) {
-            if (in != null) {
-                pom.load(in);
-            }
-        } catch (IOException e) {
-            // The version only adds detail to the report of another failure.
-        }
-        return artifact + " " + pom.getProperty("version", "(no version found)");
+        return message(
+                "Chronicle Map failed its check with " + cause,
+                cause instanceof UnsupportedOperationException
+                        ? "Start the JVM with " + ALLOW_UNSAFE
+                        : "Check that the class path has the dependencies of elastickv-embedded");
     }
 
     /**
@@ -119,23 +82,13 @@ public enum StorageKind {
 
     private static void checkModule(String name) {
         if (ModuleLayer.boot().findModule(name).isEmpty()) {
-            throw new StorageException("The off-heap storage cannot be used: this Java runtime lacks the module " + name
-                    + ". Add it to the --add-modules of jlink, or choose the heap storage, StorageEngine.HEAP.");
+            throw new StorageException(
+                    message("this Java runtime lacks the module " + name, "Add it to the --add-modules of jlink"));
         }
     }
 
-    private static void checkOpen(String... packages) {
-        for (String name : packages) {
-            if (!Object.class.getModule().isOpen(name, StorageKind.class.getModule())) {
-                throw new StorageException(message("this JVM does not open the package java.base/" + name));
-            }
-        }
-    }
-
-    private static String message(String problem) {
-        int feature = Runtime.version().feature();
-        return "The off-heap storage cannot be used: " + problem + ". Start the JVM (Java " + feature + ") with\n  "
-                + requiredFlags(feature)
-                + "\nor choose the heap storage, StorageEngine.HEAP, which needs no flags.";
+    private static String message(String problem, String remedy) {
+        return "The off-heap storage cannot be used: " + problem + ". " + remedy
+                + ", or use the heap storage, StorageEngine.HEAP.";
     }
 }

@@ -26,6 +26,9 @@ public final class StoredBytes {
     /** The additional heap that indexes will probably take when they have caught up with the writes. */
     public static final StoredBytes INDEX_BACKLOGS = new StoredBytes();
 
+    /** The memory that the off-heap entries would take in addition if they were on the heap. */
+    public static final StoredBytes SAVED_OFF_HEAP = new StoredBytes();
+
     /** A running total, because a node has an account for each slot and reads the total many times per second. */
     private final LongAdder total = new LongAdder();
 

@@ -24,7 +24,8 @@ class StorageKindTest {
             StorageKind.HEAP.checkStart();
             try {
                 StorageKind.OFF_HEAP.checkStart();
-                System.out.println("started");
+                boolean open = Object.class.getModule().isOpen("java.lang", StartCheck.class.getModule());
+                System.out.println(open ? "started, and opens java.lang" : "started");
             } catch (StorageException e) {
                 System.out.println(e.getMessage());
             }
@@ -33,28 +34,33 @@ class StorageKindTest {
 
     @ParameterizedTest
     @EnumSource(StorageKind.class)
-    void startsInAJvmWithTheFlags(StorageKind engine) {
+    void startsInThisJvm(StorageKind engine) {
         assertThatCode(engine::checkStart).doesNotThrowAnyException();
     }
 
-    @Test
-    void reportsRequiredFlagsAndHeapEngineIfFlagsAreMissing() throws Exception {
-        assertThat(startCheckInAJvmWith())
-                .contains(StorageKind.requiredFlags(Runtime.version().feature()))
-                .contains("StorageEngine.HEAP")
-                .doesNotContain("started");
-    }
-
     /**
-     * Chronicle normally compiles a class at startup. The child JVM's flags do not give Chronicle access to the
-     * compiler, so the engine starts only if Chronicle uses the precompiled {@link ChronicleMutableState}.
+     * Chronicle normally compiles a class at startup, and uses internals of the JDK. The engine starts silently only if
+     * Chronicle uses the replacements of {@link ChronicleClasses}.
      */
     @Test
-    void needsNoCompiler() throws Exception {
+    void needsNoFlagsAndWarnsOfNothing() throws Exception {
+        String[] flags = Runtime.version().feature() >= 23
+                ? new String[] {"-ea", "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"}
+                : new String[] {"-ea"};
+        assertThat(startCheckInAJvmWith(flags))
+                .contains("started")
+                .doesNotContain("WARN", "ERROR", "Exception", "opens java.lang");
+    }
+
+    /** Older JVMs do not know the flag, which sets this property. */
+    @Test
+    void reportsThatUnsafeIsDenied() throws Exception {
         assertThat(startCheckInAJvmWith(
-                        "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
-                        "--add-opens=java.base/java.lang=ALL-UNNAMED"))
-                .contains("started");
+                        Runtime.version().feature() >= 23
+                                ? "--sun-misc-unsafe-memory-access=deny"
+                                : "-Dsun.misc.unsafe.memory.access=deny"))
+                .contains("--sun-misc-unsafe-memory-access=allow", "StorageEngine.HEAP")
+                .doesNotContain("started");
     }
 
     @Test
@@ -76,14 +82,5 @@ class StorageKindTest {
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
         return output;
-    }
-
-    @Test
-    void requiredFlagsDependOnJavaVersion() {
-        assertThat(StorageKind.requiredFlags(17)).doesNotContain("--enable-native-access");
-        assertThat(StorageKind.requiredFlags(22))
-                .contains("--enable-native-access")
-                .doesNotContain("sun-misc-unsafe");
-        assertThat(StorageKind.requiredFlags(25)).contains("--sun-misc-unsafe-memory-access=allow");
     }
 }
