@@ -108,6 +108,11 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-jgroups-raft</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-redis-adapter</artifactId>
             <optional>true</optional>
         </dependency>

@@ -59,6 +59,7 @@ import org.springframework.util.unit.DataSize;
  * @param founder Name of the node that creates a new cluster if dns finds no existing cluster.
  * @param sharedSecret Secret that encrypts the traffic between nodes. Only nodes with the same secret can join.
  * @param tls Certificates that encrypt the traffic between nodes. An alternative to shared-secret.
+ * @param jgroupsRaft Settings of the jgroups-raft engine, which replaces the default engine.
  * @param memoryLimit Amount of memory that the process may use. Default: the limit of its container.
  * @param attributes Attributes that the node has in the list of members, such as its role.
  * @param zone Failure domain of the node, such as a rack or an availability zone.
@@ -67,7 +68,8 @@ import org.springframework.util.unit.DataSize;
  * @param shards Initial number of shards of a new cluster. Default: 8.
  * @param replicationFactor Number of replicas of each shard in a new cluster. Default: 3.
  * @param durability How durable a write must be before it is acknowledged. Default: fsync.
- * @param storage Where values are kept; disk needs elastickv-rocksdb. Default: off-heap if the JVM allows it.
+ * @param storage Where values are kept; disk needs elastickv-rocksdb. Default: off-heap, with about the capacity of the
+ *     heap, if the memory has room for that.
  * @param requestTimeout Maximum duration of an operation. Default: 5s.
  * @param failFast Whether calls of the store and the maps fail at once while their shard is known to be unavailable.
  *     Caches and sessions always do.
@@ -116,6 +118,7 @@ record ElastickvProperties(
         @Nullable String founder,
         @Nullable String sharedSecret,
         @Nullable Certificates tls,
+        @DefaultValue @NestedConfigurationProperty JGroupsRaftProperties jgroupsRaft,
         @Nullable DataSize memoryLimit,
         @DefaultValue Map<String, String> attributes,
         @Nullable String zone,
@@ -244,6 +247,7 @@ record ElastickvProperties(
         Optional.ofNullable(name).ifPresent(builder::name);
         Optional.ofNullable(seeds).ifPresent(builder::seeds);
         Optional.ofNullable(join).ifPresent(builder::join);
+        jgroupsRaft.applyTo(builder);
         return tune(builder);
     }
 
@@ -275,7 +279,8 @@ record ElastickvProperties(
      * node return equal objects.
      */
     Object identity() {
-        return Arrays.asList(name, dataDirectory, host, port, bindHost, bindPort, seeds, join, dns, sharedSecret, tls);
+        return Arrays.asList(
+                name, dataDirectory, host, port, bindHost, bindPort, seeds, join, dns, sharedSecret, tls, jgroupsRaft);
     }
 
     /** Returns a description that omits the secret. */
