@@ -10,6 +10,7 @@ import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +68,16 @@ class DefaultRoomIT {
                 .contains("values off heap in Chronicle Map", "first entry: false", "set the storage to OFF_HEAP");
         assertThat(accepted(offHeap)).isGreaterThanOrEqualTo(limitInBatches());
         assertThat(restarted).contains("values on the heap", "first entry: true");
+    }
+
+    @Test
+    void aStartWhoseDataDoesNotFitOnTheHeapAdvisesTheOffHeapStorage(@TempDir Path directory) throws Exception {
+        fill(directory, AMPLE_MEMORY_MIB, 16_000);
+
+        try (ChildJvm restarted = ChildJvm.start(directory, "-Xmx32m", Filler.class.getName(), "64", "16000")) {
+            assertThat(restarted.process().waitFor()).as(restarted.output()).isNotZero();
+            assertThat(restarted.output()).contains("Set the storage to OFF_HEAP", "has only 64 MiB");
+        }
     }
 
     /** The heap storage takes 70 % of the heap beyond 64 MiB. A batch counts as about 32 KiB. */

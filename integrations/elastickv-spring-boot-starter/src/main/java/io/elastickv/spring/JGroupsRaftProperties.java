@@ -31,8 +31,8 @@ record JGroupsRaftProperties(
         }
         if (!ClassUtils.isPresent(
                 "io.elastickv.jgroupsraft.JGroupsRaft", JGroupsRaftProperties.class.getClassLoader())) {
-            throw new IllegalArgumentException(
-                    "jgroups-raft.members needs the dependency io.elastickv:elastickv-jgroups-raft; add it, or remove the property");
+            throw new IllegalArgumentException("jgroups-raft.members needs the dependency"
+                    + " io.elastickv:elastickv-jgroups-raft; add it, or remove the property");
         }
         Engine.select(this, builder);
     }
