@@ -58,7 +58,7 @@
            (dissoc chosen :generator :final-generator :checker)
            {:name      (str/join " " (concat [(name workload)] (map name faults) (when lease-reads ["leases"])
                                              (when bug [bug])))
-            :db        (db/->Node (db/jar bug))
+            :db        (db/db)
             :member    (member/member)
             :nonserializable-keys [:member]
             :nemesis   (:nemesis package)
@@ -75,6 +75,7 @@
                          (gen/clients (gen/time-limit recovery-seconds final-generator)))
             :checker   (checker/compose {:workload     checker
                                          :availability (availability/checker recovery-seconds)
+                                         :faults       nemesis/checker
                                          :stats        (checker/stats)
                                          :exceptions   (checker/unhandled-exceptions)
                                          :perf         (checker/perf {:nemeses (:perf package)})})})))

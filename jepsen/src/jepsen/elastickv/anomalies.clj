@@ -1,13 +1,13 @@
 (ns jepsen.elastickv.anomalies
-  "Finds anomalies in the histories of the lock and watch workloads. A history is a sequence of operation maps. This
-  namespace depends only on Clojure, so its tests also run where Jepsen is not available.")
+  "Finds anomalies in the histories for which Jepsen has no checker. A history is a sequence of operation maps.
+  This namespace depends only on Clojure, so its tests also run where Jepsen is not available.")
 
 (defn- calls
   "Returns the completions of the client operations, each with the time of its invocation as :began. An invocation
   without a completion is returned with the type :info."
   [history]
   (let [[open done] (reduce (fn [[open done] {:keys [process type] :as op}]
-                              (let [call (select-keys op [:process :type :f :value :time])]
+                              (let [call (select-keys op [:process :type :f :value :time :error :final?])]
                                 (cond
                                   (not (integer? process)) [open done]
                                   (= :invoke type)         [(assoc open process call) done]
@@ -45,31 +45,82 @@
     {:valid?    (cond (seq found) false, conclusive? true, :else :unknown)
      :anomalies found}))
 
-(defn check-lock
-  "Checks the history of one fenced mutex. A successful :acquire has the value {:token t}. A successful :write has the
-  value {:token t :count n}, which means that the holder of token t read n - 1 and wrote n."
-  [history]
-  (let [calls   (calls history)
-        token   (comp :token :value)
+(defn check-faults
+  "Checks that each of the `requested` faults was injected at least once, and that no nemesis operation crashed."
+  [requested history]
+  (let [ops      (filter #(= :nemesis (:process %)) history)
+        injected (frequencies (keep :injected ops))]
+    (assoc (verdict true {:never-injected (remove injected requested)
+                          :crashed        (for [op ops :when (:exception op)] (select-keys op [:f :time :error]))})
+           :injected injected)))
+
+(defn- mutex-anomalies
+  "Returns the anomalies in the calls of one mutex."
+  [calls]
+  (let [token   (comp :token :value)
         counted (comp :count :value)
         grants  (matching calls #{:ok} #{:acquire})
         writes  (sort-by counted (matching calls #{:ok} #{:write}))
         unknown (count (matching calls #{:info} #{:write}))]
-    (assoc (verdict (seq writes)
-                    {:token-granted-twice (duplicates (map token grants))
-                     :token-decreased     (overtaken token grants grants)
-                     :stale-write         (overtaken token grants writes)
-                     :lost-update         (duplicates (map counted writes))
-                     :writes-out-of-order (filter (fn [[a b]] (> (token a) (token b))) (partition 2 1 writes))
-                     :refused-but-applied (filter #(> (counted %) (+ (count writes) unknown)) writes)})
-           :grants (count grants)
-           :writes (count writes))))
+    {:token-granted-twice (duplicates (map token grants))
+     :token-decreased     (overtaken token grants grants)
+     :stale-write         (overtaken token grants writes)
+     :lost-update         (duplicates (map counted writes))
+     :writes-out-of-order (filter (fn [[a b]] (> (token a) (token b))) (partition 2 1 writes))
+     :refused-but-applied (filter #(> (counted %) (+ (count writes) unknown)) writes)}))
+
+(defn- lost-leases
+  "Counts the grants of one mutex that passed to another holder without a timely release. A grant is :expired if its
+  node reported the loss, and :orphaned if its node stopped answering."
+  [calls]
+  (let [token (comp :token :value)
+        final (reduce max 0 (map token (matching calls #{:ok} #{:acquire})))]
+    (frequencies
+      (for [[held calls] (group-by token calls)
+            :when        (and held (< held final))
+            :let         [[holding [release]] (split-with #(not= :release (:f %)) calls)
+                          errors              (set (map :error (cons release holding)))
+                          loss                (cond (or (errors :fence-lost) (false? (:held? (:value release)))) :expired
+                                                    (errors :connection-lost)                                    :orphaned)]
+            :when        loss]
+        loss))))
+
+(defn check-lock
+  "Checks the history of fenced mutexes. Each value has the :mutex, and the :token of the client's latest grant. A
+  successful :write adds :count n, which means that the holder read n - 1 and wrote n. A successful :release adds
+  :held?. With `expect-loss?`, a history in which no holder loses its lease is inconclusive."
+  [expect-loss? history]
+  (let [calls   (calls history)
+        mutexes (vals (group-by (comp :mutex :value) calls))
+        writes  (matching calls #{:ok} #{:write})
+        lost    (apply merge-with + {} (map lost-leases mutexes))]
+    (assoc (verdict (and (seq writes) (or (seq lost) (not expect-loss?)))
+                    (apply merge-with concat (map mutex-anomalies mutexes)))
+           :grants      (count (matching calls #{:ok} #{:acquire}))
+           :writes      (count writes)
+           :lost-leases lost)))
+
+(defn check-final-reads
+  "Checks that every list has a final read, which contains all acknowledged appends. A transaction is a vector of the
+  steps [:r list elements] and [:append list element]. The final reads have :final? set."
+  [history]
+  (let [oks     (filter #(= :ok (:type %)) (calls history))
+        finals  (for [call oks :when (:final? call), [_ k elements] (:value call)] [k (set elements)])
+        appends (group-by second (filter #(= :append (first %)) (mapcat :value oks)))
+        unread  (remove (set (map first finals)) (keys appends))]
+    (assoc (verdict (and (seq appends) (empty? unread))
+                    {:lost (distinct (for [[k elements]          finals
+                                           [_ _ element :as step] (appends k)
+                                           :when                  (not (elements element))]
+                                       step))})
+           :lists  (count appends)
+           :unread (count unread))))
 
 (defn- streams
-  "Returns a map from each watcher to its events before the first reset. A reset is a legal gap."
+  "Returns a map from each watcher to its changes before the first reset or failure. A reset is a legal gap."
   [watches]
   (update-vals (group-by (comp :watcher :value) watches)
-               (fn [watches] (take-while #(not= :reset %) (mapcat (comp :events :value) watches)))))
+               (fn [watches] (take-while map? (mapcat (comp :events :value) watches)))))
 
 (defn- key-anomalies
   "Returns the anomalies in the events of one key. `seen` maps each watcher to its events, and `complete` is the set of
@@ -98,7 +149,7 @@
 (defn check-watch
   "Checks that all watchers see the same changes of each key, in the order of the writes and without gaps. A :write has
   the value [key unique-value]. A successful :watch or :catch-up has the value {:watcher w :events events}, where an
-  event is :reset or {:key k :value v :version n}. A :catch-up begins after all writes have completed."
+  event is :reset, :ended or {:key k :value v :version n}. A :catch-up begins after all writes have completed."
   [history]
   (let [calls    (calls history)
         watches  (matching calls #{:ok} #{:watch :catch-up})
@@ -110,8 +161,10 @@
         all-keys (distinct (concat (keys writes) (mapcat keys (vals streams))))]
     (assoc (verdict (and (seq (matching calls #{:ok} #{:write})) (seq complete) (= (count complete) (count streams)))
                     (apply merge-with concat
+                           {:subscription-ended (watchers (filter #(some #{:ended} (:events (:value %))) watches))}
                            (for [k all-keys]
                              (key-anomalies k (writes k) (update-vals streams #(get % k [])) complete))))
-           :watchers  (count streams)
-           :caught-up (count complete)
-           :reset     (count reset))))
+           :watchers      (count streams)
+           :subscriptions (count (distinct (keep (comp :subscription :value) watches)))
+           :caught-up     (count complete)
+           :reset         (count reset))))

@@ -30,15 +30,23 @@
     (try (.close open)
          (catch JedisConnectionException _)))) ; Closing a broken connection may fail.
 
+(defn failure
+  "Returns an exception that makes `complete` finish an operation with the given type and error."
+  [type error]
+  (ex-info (str error) {::outcome [type error]}))
+
+(defn not-connected!
+  "Fails the current operation, because the client could not connect to its node."
+  []
+  ; A node that is down refuses immediately. Without this pause, its clients would consume most of the operations.
+  (Thread/sleep 200)
+  (throw (failure :fail :not-connected)))
+
 (defn- open!
   [{:keys [address jedis]}]
   (or @jedis
       (try (reset! jedis (Jedis. (HostAndPort. address redis-port) configuration))
-           (catch JedisConnectionException e
-             ; A node that is down refuses immediately. Without this pause, its clients would consume most of the
-             ; operations.
-             (Thread/sleep 200)
-             (throw (ex-info "not connected" {:type ::not-sent} e))))))
+           (catch JedisConnectionException _ (not-connected!)))))
 
 (defn redis
   "Calls f with an open Jedis connection. Closes the connection after a network error, because a late reply would
@@ -55,7 +63,7 @@
   [e]
   (let [message (ex-message e)]
     (cond
-      (= ::not-sent (:type (ex-data e)))                [:fail :not-connected]
+      (::outcome (ex-data e))                           (::outcome (ex-data e))
       (instance? JedisConnectionException e)            [:info :connection-lost]
       (instance? JedisDataException e)                  (condp re-find message
                                                           #"^(CLUSTERDOWN|TRYAGAIN) "  [:fail message]

@@ -1,27 +1,32 @@
 (ns jepsen.elastickv.db
-  "Manages the cluster's nodes. Each node runs the sample demo as a separate process with its own directory."
-  (:require [clojure.string :as str]
+  "Manages the cluster's nodes. Each node runs the program in node/ as a separate process with its own directory."
+  (:require [clojure.java.io :as io]
+            [clojure.string :as str]
             [clojure.tools.logging :refer [info]]
             [jepsen [control :as c]
                     [db :as db]
                     [random :as rand]]
             [jepsen.control.util :as cu]
-            [jepsen.elastickv [client :as client]
+            [jepsen.elastickv [application :as application]
+                              [client :as client]
                               [disk :as disk :refer [file]]
                               [machines :as machines]
                               [member :as member]])
-  (:import (java.nio.file Files)
-           (java.nio.file.attribute FileAttribute)))
+  (:import (java.io File)))
 
-(defn jar
-  "Returns a delay of the path of the demo jar. If a bug is named, the delay builds a jar that contains the bug."
-  [bug]
-  (delay
-    (if bug
-      (let [planted (str (Files/createTempFile "elastickv-" ".jar" (make-array FileAttribute 0)))]
-        (machines/local! "./plant" bug planted)
-        planted)
-      "../samples/target/elastickv-demo.jar")))
+(def ^:private library "../samples/target/elastickv-demo.jar")
+
+(defn- upload!
+  "Builds the nodes' program, with the test's bug if there is one, and copies it and the library to all nodes."
+  [{:keys [bug] :as test}]
+  (let [program (File/createTempFile "elastickv-" ".jar")]
+    (try
+      (machines/local! "./build-node" (str program) (or bug ""))
+      (c/on-nodes test (fn [_ node]
+                         (c/exec :mkdir :-p (file node "disk"))
+                         (c/upload library (file node "elastickv.jar"))
+                         (c/upload (str program) (file node "node.jar"))))
+      (finally (io/delete-file program true)))))
 
 (defn- with-process!
   "Runs a shell command with $pid set to the node's process ID, if the node was started. The command must address only
@@ -30,8 +35,9 @@
   (c/exec :bash :-c (str "if pid=$(cat " (file node "pid") " 2>/dev/null); then " command "; fi")))
 
 (defn- signal!
+  "Sends a signal to a node's process. Returns whether the process was running."
   [node signal]
-  (with-process! node (str "kill -" signal " $pid 2>/dev/null || true")))
+  (= "sent" (with-process! node (str "! kill -" signal " $pid 2>/dev/null || echo sent"))))
 
 (defn- with-clock
   "Returns a command prefix that offsets the process's wall clock by the amount in the node's clock file. The monotonic
@@ -67,24 +73,25 @@
     "/usr/bin/env"
     (when (some #{:clock} faults) (with-clock node))
     :java (str/split (:jvm-opts test) #" +")
-    :-jar (file node "elastickv.jar")
-    :--node node
+    :-jar (file node "node.jar")
+    :--name node
     :--host (get (:addresses test) node)
     :--port machines/cluster-port
     :--redis-port client/redis-port
+    :--application-port application/port
     (contacts test node)
     (when (:lease-reads test) [:--lease-reads])
     :--data (file node "disk/data")))
 
 (defn- kill!
   "Kills a node's process and waits until it has exited. `at` is the time of the kill in epoch milliseconds, or nil to
-  kill immediately."
+  kill immediately. Returns whether the process was running."
   [node at]
-  (with-process! node (str (when at
-                             (str "left=$((" at " - $(date +%s%3N))); ((left <= 0)) || sleep ${left}e-3; "))
-                           "kill -KILL $pid 2>/dev/null || true"))
-  (with-process! node "timeout 10 tail --pid=$pid -s 0.1 -f /dev/null")
-  (c/exec :rm :-f (file node "pid")))
+  (let [wait    (when at (str "left=$((" at " - $(date +%s%3N))); ((left <= 0)) || sleep ${left}e-3; "))
+        outcome (with-process! node (str wait "! kill -KILL $pid 2>/dev/null || echo sent"))]
+    (with-process! node "timeout 10 tail --pid=$pid -s 0.1 -f /dev/null")
+    (c/exec :rm :-f (file node "pid"))
+    (= "sent" outcome)))
 
 (defn last-words
   "Returns the last line of a node's log."
@@ -97,19 +104,21 @@
   [node seconds]
   (let [log (file node "log")]
     (case (with-process! node (str "for i in {1.." (* 5 seconds) "}; do "
-                                   "tac " log " | sed '/ Jepsen starting /q' | grep -q '^ready redis=' && echo serves && exit; "
+                                   "tac " log " | sed '/ Jepsen starting /q' | grep -q '^ready ' && echo serves && exit; "
                                    "kill -0 $pid || exit 0; sleep 0.2; done; echo starts"))
       "serves" :serves
       "starts" :still-starting
       (last-words node))))
 
-(defrecord Node [jar]
+(defrecord Node [uploaded]
   db/DB
   (setup! [_ test node]
-    (c/exec :mkdir :-p (file node "disk"))
+    (locking uploaded
+      (when-not @uploaded
+        (upload! test)
+        (reset! uploaded true)))
     (when (some #{:disk-full} (:faults test))
       (disk/mount! node))
-    (c/upload @jar (file node "elastickv.jar"))
     (start! test node)
     (let [outcome (await-start node 90)]
       (when-not (= :serves outcome)
@@ -126,10 +135,10 @@
 
   db/Kill
   (start! [_ test node] (start! test node))
-  (kill!  [_ test node] (kill! node (:kill-at test)) :killed)
+  (kill!  [_ test node] (if (kill! node (:kill-at test)) :killed :not-running))
 
   db/Pause
-  (pause!  [_ _ node] (signal! node "STOP") :paused)
+  (pause!  [_ _ node] (if (signal! node "STOP") :paused :not-running))
   (resume! [_ _ node] (signal! node "CONT") :resumed)
 
   db/Primary
@@ -141,3 +150,8 @@
           [leader]))))
   ; Start the storageless member before the first fault, because it can only join a cluster that is available.
   (setup-primary! [_ test _] (member/node test)))
+
+(defn db
+  "Returns the Jepsen DB for one test."
+  []
+  (->Node (atom false)))

@@ -45,23 +45,34 @@
   [node]
   (c/exec :rm :-rf (file node "disk/data")))
 
+(def ^:private header-bytes "The size of a log segment's header, which the first frame follows." 4096)
+
 (defn- overwrite!
-  "Overwrites a few bytes of the frames in a log segment and returns their offset. The last frame is never damaged,
-  because recovery would treat it as a torn write and truncate it."
+  "Overwrites a few bytes of the frames in a log segment and returns the damage. The last frame is never damaged,
+  because recovery would treat it as a torn write and truncate it. Returns nil if the segment has no other frame."
   [segment]
   (let [; Each frame contains its segment number, which distinguishes it from stale frames in a recycled file.
-        number     (str/replace (re-find #"\w{16}" segment) #".." "\\\\x$0")
+        number     (str/replace (second (re-find #"(\w{16})\.wal$" segment)) #".." "\\\\x$0")
         last-frame (parse-long (bash! "LC_ALL=C grep -aboP" (str "'EKVF.{4}" number "'") segment "| tail -n 1 | cut -d : -f 1"))
-        offset     (+ 4096 (rand/long (- last-frame 4096 8)))]
-    (bash! "dd if=/dev/urandom bs=1 count=8 conv=notrunc status=none" (str "seek=" offset) (str "of=" segment))
-    offset))
+        room       (- (or last-frame 0) header-bytes 8)]
+    (when (pos? room)
+      (let [offset (+ header-bytes (rand/long room))]
+        (bash! "dd if=/dev/urandom bs=1 count=8 conv=notrunc status=none" (str "seek=" offset) (str "of=" segment))
+        [:overwritten-at offset]))))
+
+(defn- cut-in-half!
+  [path]
+  (bash! "truncate -s $(($(stat -c %s" path ") / 2))" path)
+  :cut-in-half)
 
 (defn damage!
-  "Damages one of a node's log or checkpoint files and returns [file damage]. The node must not be running."
+  "Damages one of a node's log or checkpoint files and returns [file damage]. Returns nil if the node has no data yet,
+  as after a wipe. The node must not be running."
   [node]
-  (let [files (bash! "find" (file node "disk/data") "-path '*/wal/*.wal' -o -path '*/checkpoints/*' -type f")]
-    (when-let [damaged (some-> (re-seq #"\S+" files) vec rand/nth)]
-      [damaged (if (str/ends-with? damaged ".wal")
-                 [:overwritten-at (overwrite! damaged)]
-                 (do (bash! "truncate -s $(($(stat -c %s" damaged ") / 2))" damaged)
-                     :cut-in-half))])))
+  (let [data  (file node "disk/data")
+        files (bash! "! test -d" data "|| find" data
+                     "-type f -size +0 '(' -path '*/wal/*.wal' -o -path '*/checkpoints/*' ')' ! -name '*.tmp'")]
+    (some (fn [path]
+            (when-let [damage (if (str/ends-with? path ".wal") (overwrite! path) (cut-in-half! path))]
+              [path damage]))
+          (rand/shuffle (vec (re-seq #"\S+" files))))))

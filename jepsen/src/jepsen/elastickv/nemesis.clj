@@ -1,17 +1,36 @@
 (ns jepsen.elastickv.nemesis
-  "The faults that the tests inject. Each fault starts and stops independently, so faults can overlap."
-  (:require [jepsen [control :as c]
+  "The faults that the tests inject. Each fault starts and stops independently, so faults can overlap.
+
+  The completion of an operation that really injected a fault names that fault as :injected. A test is invalid unless
+  its history has such an operation for each requested fault."
+  (:require [jepsen [checker :as checker]
+                    [control :as c]
                     [db :as db]
                     [nemesis :as n]
                     [net :as net]
                     [generator :as gen]
                     [random :as rand]]
-            [jepsen.elastickv [db :as node]
+            [jepsen.elastickv [anomalies :as anomalies]
+                              [db :as node]
                               [disk :as disk]
                               [machines :as machines]
                               [member :as member]]
             [jepsen.nemesis.combined :as nc])
   (:import (java.time Duration)))
+
+(defrecord Injected [description])
+
+(defn- injected
+  "Marks the description of an action that has injected its fault."
+  [description]
+  (->Injected description))
+
+(defn- completion
+  "Returns the completion of an operation whose action has returned `result`."
+  [op fault result]
+  (if (instance? Injected result)
+    (assoc op :value (:description result) :injected fault)
+    (assoc op :value result)))
 
 (defn- toggled
   "Returns a nemesis package constructor for a fault that alternately starts and stops. `begin!` and `end!` receive the
@@ -26,9 +45,9 @@
                           n/Nemesis
                           (setup! [this _] this)
                           (invoke! [_ test {:keys [f value] :as op}]
-                            (assoc op :value (if (= f start)
-                                               (begin! test)
-                                               (end! (assoc test :ending (= :ending value))))))
+                            (completion op fault (if (= f start)
+                                                   (begin! test)
+                                                   (end! (assoc test :ending (= :ending value))))))
                           (teardown! [_ _]))
        :generator       (gen/stagger interval (cycle [{:type :info :f start} {:type :info :f stop}]))
        :final-generator {:type :info :f stop :value :ending}
@@ -60,7 +79,7 @@
   (let [kind   (rand/nth [:one-node :leader :halves :majorities-ring :bridge :deaf :mute])
         grudge (grudge test kind)]
     (net/drop-all! test grudge)
-    [kind grudge]))
+    (injected [kind grudge])))
 
 (defn- victims
   "Chooses the nodes that a fault affects. Usually chooses one node, so that the cluster still serves operations that
@@ -71,17 +90,21 @@
         (< (rand/double) 0.7) [(rand/nth nodes)]
         :else                 (rand/nonempty-subset nodes)))
 
-(defn- on-victims
-  [f]
-  (fn [{:keys [db] :as test}]
-    (c/on-nodes test (victims test) (partial f db))))
+(defn- injected-if-any
+  "Marks a map from nodes to outcomes as injected if any node has the given outcome."
+  [outcome outcomes]
+  (cond-> outcomes (some #{outcome} (vals outcomes)) injected))
+
+(defn- pause-victims!
+  [{:keys [db] :as test}]
+  (injected-if-any :paused (c/on-nodes test (victims test) (partial db/pause! db))))
 
 (defn- kill-victims!
   "Kills the chosen nodes. With :all-at-once, the kills are scheduled for the same instant to imitate a power failure,
   because commands take varying times on a busy machine."
   [{:keys [db all-at-once] :as test}]
   (let [moment (when all-at-once (+ 2000 (System/currentTimeMillis)))]
-    (c/on-nodes (assoc test :kill-at moment) (victims test) (partial db/kill! db))))
+    (injected-if-any :killed (c/on-nodes (assoc test :kill-at moment) (victims test) (partial db/kill! db)))))
 
 (defn- on-all-nodes
   [f]
@@ -94,7 +117,7 @@
   (let [share (rand/nth [0.05 0.2 0.5])
         lossy (victims test)]
     (machines/lose! test lossy share)
-    [share lossy]))
+    (injected [share lossy])))
 
 (defn- lose-nothing!
   [test]
@@ -108,7 +131,7 @@
   (let [milliseconds (rand/nth [20 100 500])
         slow         (victims test)]
     (machines/delay! test slow milliseconds)
-    [milliseconds slow]))
+    (injected [milliseconds slow])))
 
 (defn- delay-nothing!
   [test]
@@ -118,11 +141,11 @@
 (defn- set-clocks!
   "Makes the clocks of some nodes jump forward or backward, each by a different amount between milliseconds and hours."
   [{:keys [largest-jump-ms] :or {largest-jump-ms 7200000} :as test}]
-  (c/on-nodes test (victims test)
-              (fn [_ node]
-                (let [jump (long (* (rand/nth [-1 1]) (Math/pow largest-jump-ms (rand/double))))]
-                  (node/set-clock! node jump)
-                  jump))))
+  (injected (c/on-nodes test (victims test)
+                        (fn [_ node]
+                          (let [jump (long (* (rand/nth [-1 1]) (Math/pow largest-jump-ms (rand/double))))]
+                            (node/set-clock! node jump)
+                            jump)))))
 
 (defn- correct-clocks!
   [test]
@@ -136,42 +159,70 @@
        (catch Exception e
          (if (member/thrown? "ElastickvException" e) (ex-message e) (throw e)))))
 
+(def ^:private last-chance-seconds
+  "How long a test keeps trying to inject a fault that the cluster's state has prevented so far."
+  30)
+
 (defn- recurring
   "Returns a nemesis package constructor for an action that runs on average `times` times per interval. f receives the
-  test and returns a description of its action."
+  test and returns a description of its action. Other faults can prevent the action for a whole test. In that case, the
+  action is retried after those faults have been repaired, while the clients are still running. The test then has
+  :ending set to true."
   [fault color times f]
   (fn [{:keys [interval]}]
-    {:nemesis   (reify
-                  n/Reflection
-                  (fs [_] #{fault})
-                  n/Nemesis
-                  (setup! [this _] this)
-                  (invoke! [_ test op] (assoc op :value (attempt #(f test))))
-                  (teardown! [_ _]))
-     :generator (gen/stagger (/ interval times) (gen/repeat {:type :info :f fault}))
-     :perf      #{{:name (name fault) :fs #{fault} :color color}}}))
+    (let [happened (atom false)
+          deadline (delay (+ (System/nanoTime) (* last-chance-seconds 1000000000)))]
+      {:nemesis     (reify
+                      n/Reflection
+                      (fs [_] #{fault})
+                      n/Nemesis
+                      (setup! [this _] this)
+                      (invoke! [_ test {:keys [value] :as op}]
+                        (loop []
+                          (let [done (completion op fault (attempt #(f (assoc test :ending (= :last-chance value)))))]
+                            (cond
+                              (:injected done)
+                              (do (reset! happened true) done)
+
+                              (and (= :last-chance value) (< (System/nanoTime) @deadline))
+                              (do (Thread/sleep 500) (recur))
+
+                              :else done))))
+                      (teardown! [_ _]))
+       :generator   (gen/stagger (/ interval times) (gen/repeat {:type :info :f fault}))
+       :last-chance (gen/once (fn [] (when-not @happened {:type :info :f fault :value :last-chance})))
+       :perf        #{{:name (name fault) :fs #{fault} :color color}}})))
+
+(defn- rearrangements
+  "Returns the kinds of placement operations that are possible for a shard. `others` are the nodes without a replica."
+  [others]
+  (cond-> [:split :merge :transfer] (seq others) (conj :move)))
 
 (defn- rearrange!
   "Requests one random placement operation, as an operator might. An operation that outlasts the timeout continues in
-  the background."
-  [test]
-  (let [cluster  (.cluster (member/node test))
-        patience (Duration/ofSeconds 1)
-        shard    (rand/nth (vec (.shards cluster)))
+  the background, but does not count as injected."
+  [{:keys [ending] :as test}]
+  (let [member   (member/node test)
+        admin    (.admin member)
+        patience (Duration/ofSeconds (if ending 10 1))
+        ; A shard that was just merged has no slots.
+        shard    (rand/nth (filterv #(seq (.slots %)) (.. member cluster shards)))
         id       (.id shard)
         slots    (first (.slots shard))
         replica  (rand/nth (vec (.replicas shard)))
-        other    (rand/nth (vec (remove (set (.replicas shard)) (:nodes test))))]
-    (case (rand/nth [:split :merge :move :transfer])
+        others   (vec (remove (set (.replicas shard)) (:nodes test)))]
+    (case (rand/nth (rearrangements others))
       :split    (let [slot (+ (.first slots) 1 (rand/long (max 1 (dec (.size slots)))))]
-                  (.splitShard cluster id slot patience)
-                  [:split id slot])
-      :merge    (do (.mergeShards cluster id patience)
-                    [:merge id])
-      :move     (do (.moveReplica cluster id replica other patience)
-                    [:move id replica other])
-      :transfer (do (.transferLeadership cluster id replica patience)
-                    [:transfer id replica]))))
+                  (.splitShard admin id slot patience)
+                  (injected [:split id slot]))
+      :merge    (do (.mergeShards admin id patience)
+                    (injected [:merge id]))
+      :move     (let [other (rand/nth others)]
+                  (.moveReplica admin id replica other patience)
+                  (injected [:move id replica other]))
+      :transfer (let [leader (.. shard leader (orElse nil))]
+                  (.transferLeadership admin id replica patience)
+                  (cond-> [:transfer id replica] (not= leader replica) injected)))))
 
 (def ^:private last-harm
   "The System/nanoTime at which a node was last killed in order to damage or delete its files."
@@ -192,17 +243,17 @@
            (pos? (.matchIndex replica))
            (< (.toNanos (.sinceLastContact replica)) nanos))))
 
-(defn- whole?
-  "Returns whether every shard has all its replicas and all of them are up, so that losing one replica is safe. Contacts
-  from before the last damage to a node do not count."
+(defn- missing
+  "Returns the shards that lack a replica or have a replica that is not up, each with the nodes whose replicas are up.
+  Losing a replica is safe only if there is no such shard. Contacts from before the last damage to a node do not count."
   [test]
   (let [cluster (.cluster (member/node test))
         recent  (min (.toNanos (Duration/ofSeconds 1)) (- (System/nanoTime) @last-harm))]
-    (every? (fn [shard]
-              (let [replicas (.replication cluster (.id shard) (Duration/ofSeconds 1))]
-                (and (<= (.replicationFactor cluster) (count replicas))
-                     (every? #(up? % recent) replicas))))
-            (.shards cluster))))
+    (into {} (for [shard (.shards cluster)
+                   :let  [replicas (.replicas cluster (.id shard) (Duration/ofSeconds 1))
+                          up       (filter #(up? % recent) replicas)]
+                   :when (< (count up) (max (count replicas) (.replicationFactor cluster)))]
+               [(.id shard) (mapv #(.node %) up)]))))
 
 (defn- wipe!
   "Deletes a node's data and restarts the node under the same name."
@@ -212,12 +263,14 @@
   (db/start! db test node))
 
 (defn- on-one-if-whole
-  "Returns a function that calls f with the test and a random node, but only if the cluster can tolerate losing a node."
+  "Returns a function that calls f with the test and a random node, but only if the cluster can tolerate losing a node.
+  f returns a description of the harm, or nil if it did none."
   [f]
   (fn [{:keys [nodes] :as test}]
-    (if (whole? test)
-      (c/on-nodes test [(rand/nth nodes)] f)
-      :another-is-missing)))
+    (if-let [shards (not-empty (missing test))]
+      [:too-few-replicas shards]
+      (let [harm (c/on-nodes test [(rand/nth nodes)] f)]
+        (if (some some? (vals harm)) (injected harm) :nothing-to-damage)))))
 
 (defn- corrupt!
   "Kills a node, damages one of its files and restarts the node. If the node cannot repair the damage and refuses to
@@ -230,14 +283,14 @@
       (when (string? outcome)
         (wipe! test node)
         (node/await-start node 15))
-      [damage outcome])))
+      (when damage [damage outcome]))))
 
 (defn- fill-disks!
   "Fills the disks of some nodes, and then writes more data than their existing log files can hold."
   [test]
   (let [full (victims test)]
     (c/on-nodes test full (fn [_ node] (disk/fill! node)))
-    [full (attempt #(member/write-ballast! test 16))]))
+    (injected [full (attempt #(member/write-ballast! test 16))])))
 
 (defn- free-disks!
   "Restores the disks and restarts the nodes whose disks were full. Returns the last log line of each of these nodes,
@@ -254,7 +307,7 @@
 
 (defn- drain!
   [test node seconds]
-  (.drainNode (.cluster (member/node test)) node (Duration/ofSeconds seconds)))
+  (.drainNode (.admin (member/node test)) node (Duration/ofSeconds seconds)))
 
 (defn- leave!
   "Starts draining a random node. The drain continues in the background, because waiting for it would keep other faults
@@ -266,15 +319,16 @@
 
 (defn- return!
   "Replaces the nodes that have left with new, empty nodes. At the end of the test, first waits for the drains that are
-  still in progress."
+  still in progress. The fault counts as injected only here, because a drain may never finish."
   [{:keys [ending] :as test}]
   (when ending
     (doseq [leaving (member/leaving test)]
       (attempt #(drain! test leaving 30))))
-  (c/on-nodes test (member/left test)
-              (fn [_ node]
-                (wipe! test node)
-                (node/await-start node (if ending 15 2)))))
+  (let [returned (c/on-nodes test (member/left test)
+                             (fn [_ node]
+                               (wipe! test node)
+                               (node/await-start node (if ending 15 2))))]
+    (cond-> returned (seq returned) injected)))
 
 (def packages
   "Maps each fault name to a function that builds its nemesis package from the test options."
@@ -282,7 +336,7 @@
    :loss       (toggled :loss "#D1E8A0" lose-packets! lose-nothing!)
    :delay      (toggled :delay "#A8E8D1" delay-packets! delay-nothing!)
    :kill       (toggled :kill "#E9A4A0" kill-victims! (on-all-nodes db/start!))
-   :pause      (toggled :pause "#A0B1E9" (on-victims db/pause!) (on-all-nodes db/resume!))
+   :pause      (toggled :pause "#A0B1E9" pause-victims! (on-all-nodes db/resume!))
    :clock      (toggled :clock "#E9C0A0" set-clocks! correct-clocks!)
    :placement  (recurring :placement "#C0E0A0" 4 rearrange!)
    :membership (toggled :membership "#A0D8E9" leave! return!)
@@ -311,4 +365,12 @@
   "Combines all faults that the options name into one package. After the last fault is repaired, all shards must respond
   within `seconds`."
   [{:keys [faults] :as options} seconds]
-  (nc/compose-packages (conj (mapv #((packages %) options) faults) (await-shards seconds))))
+  (let [chosen (mapv #((packages %) options) faults)]
+    (nc/compose-packages (conj chosen
+                               {:final-generator (keep :last-chance chosen)}
+                               (await-shards seconds)))))
+
+(def checker
+  "Checks that every requested fault was injected, and that no nemesis operation crashed."
+  (reify checker/Checker
+    (check [_ {:keys [faults]} history _] (anomalies/check-faults faults history))))

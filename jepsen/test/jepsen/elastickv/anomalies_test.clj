@@ -4,13 +4,13 @@
 
 (defn- history
   "Returns a history in which each call has its own process. A call is [type f value], and runs after the preceding
-  call, unless its start time follows as a fourth element."
+  call, unless its start time follows as a fourth element. The call's metadata is added to its completion."
   [calls]
   (->> calls
-       (map-indexed (fn [i [type f value began]]
+       (map-indexed (fn [i [type f value began :as call]]
                       [{:process i :type :invoke :f f :value value :time (or began (* 10 i))}
                        {:process :nemesis :type :info :f :kill :time (+ 2 (* 10 i))}
-                       {:process i :type type :f f :value value :time (+ 5 (* 10 i))}]))
+                       (merge {:process i :type type :f f :value value :time (+ 5 (* 10 i))} (meta call))]))
        (apply concat)
        (sort-by :time)))
 
@@ -25,15 +25,17 @@
 (defn- write [token n] [:ok :write {:token token :count n}])
 (defn- from-the-start [call] (conj call 0))
 
+(def ^:private check-lock (partial anomalies/check-lock false))
+
 (deftest legal-lock-histories-are-accepted
-  (are [calls] (true? (outcome anomalies/check-lock calls))
+  (are [calls] (true? (outcome check-lock calls))
     [(grant 1) (write 1 1) (grant 5) [:fail :write {:token 1}] (write 5 2)]
     [(grant 1) [:info :write nil] (grant 2) (write 2 2)]
     [(grant 2) (from-the-start (grant 1)) (write 2 1)]
     [(grant 1) (grant 2) (from-the-start (write 1 1)) (write 2 2)]))
 
 (deftest lock-anomalies-are-found
-  (are [expected calls] (= expected (outcome anomalies/check-lock calls))
+  (are [expected calls] (= expected (outcome check-lock calls))
     :unknown                [(grant 1)]
     #{:token-granted-twice} [(grant 1) (grant 1)]
     #{:token-decreased}     [(grant 2) (grant 1)]
@@ -42,10 +44,48 @@
     #{:writes-out-of-order} [(grant 1) (grant 2) (write 2 1) (from-the-start (write 1 2))]
     #{:refused-but-applied} [(grant 1) [:fail :write {:token 1}] (grant 2) (write 2 2)]))
 
+(deftest mutexes-are-independent
+  (let [on (fn [mutex calls] (map #(assoc-in % [2 :mutex] mutex) calls))]
+    (is (true? (outcome check-lock (concat (on 0 [(grant 2) (write 2 1)]) (on 1 [(grant 1) (write 1 1)])))))
+    (is (= #{:lost-update} (outcome check-lock (concat (on 0 [(write 2 1)]) (on 1 [(write 1 1) (write 1 1)])))))))
+
+(deftest a-history-with-faults-needs-a-lost-lease
+  (let [released [:ok :release {:token 1 :held? true}]
+        refused  ^{:error :fence-lost} [:fail :write {:token 1}]
+        silent   ^{:error :connection-lost} [:info :write {:token 1}]]
+    (are [expected calls] (= expected (outcome (partial anomalies/check-lock true)
+                                               (concat [(grant 1)] calls [(grant 2) (write 2 1)])))
+      :unknown [released]
+      :unknown [released refused]
+      :unknown [released silent]
+      true     [refused]
+      true     [silent]
+      true     [[:ok :release {:token 1 :held? false}]])))
+
+(deftest final-reads-must-contain-every-acknowledged-append
+  (let [append (fn [type k element] [type :txn [[:append k element]]])
+        final  (fn [k elements] ^:final? [:ok :txn [[:r k elements]]])]
+    (are [expected calls] (= expected (outcome anomalies/check-final-reads calls))
+      true     [(append :ok 1 1) (append :info 1 2) (final 1 [1])]
+      :unknown [(append :ok 1 1) [:ok :txn [[:r 1 [1]]]]]
+      :unknown [(append :ok 1 1) (append :ok 2 1) (final 1 [1])]
+      #{:lost} [(append :ok 1 1) (append :ok 1 2) (final 1 [1])])))
+
+(deftest every-requested-fault-must-happen
+  (let [kill    {:process :nemesis :f :start-kill :injected :kill}
+        wipe    {:process :nemesis :f :wipe :injected :wipe}
+        skipped {:process :nemesis :f :wipe :value :nothing-to-damage}
+        crashed {:process :nemesis :f :wipe :exception {}}]
+    (are [valid? kinds ops] (= [valid? kinds]
+                               ((juxt :valid? (comp keys :anomalies)) (anomalies/check-faults [:kill :wipe] ops)))
+      true  nil               [kill skipped wipe]
+      false [:never-injected] [kill skipped]
+      false [:crashed]        [kill wipe crashed])))
+
 (defn- put [k value] [:ok :write [k value]])
 
 (defn- saw
-  "Returns a successful watch operation. An event is :reset or [key value version]."
+  "Returns a successful watch operation. An event is :reset, :ended or [key value version]."
   [f watcher & events]
   [:ok f {:watcher watcher :events (map #(if (vector? %) (zipmap [:key :value :version] %) %) events)}])
 
@@ -60,6 +100,7 @@
   (are [expected calls] (= expected (outcome anomalies/check-watch calls))
     :unknown              [(put :a 1) (saw :watch 0 [:a 1 1])]
     :unknown              [(put :a 1) (put :a 2) (saw :catch-up 0 :reset [:a 2 2] :reset)]
+    #{:subscription-ended} [(put :a 1) (saw :catch-up 0 [:a 1 1] :ended)]
     #{:missed}            [(put :a 1) (put :a 2) (saw :catch-up 0 [:a 2 2])]
     #{:missed}            [(put :a 1) (put :b 2) (saw :catch-up 0 [:a 1 1])]
     #{:delivered-twice}   [(put :a 1) (saw :watch 0 [:a 1 1]) (saw :catch-up 0 [:a 1 2])]

@@ -1,5 +1,5 @@
 (ns jepsen.elastickv.nemesis-test
-  (:require [clojure.test :refer [are deftest]]
+  (:require [clojure.test :refer [are deftest is]]
             [jepsen.elastickv.nemesis :as nemesis])
   (:import (java.time Duration)))
 
@@ -27,3 +27,7 @@
     ; The leader has not heard from the replica since the election.
     false false true  0 1
     false false false 9 1))
+
+(deftest a-replica-moves-only-if-some-node-has-none
+  (is (some #{:move} (#'nemesis/rearrangements ["n4"])))
+  (is (not-any? #{:move} (#'nemesis/rearrangements []))))

@@ -3,9 +3,11 @@
   several slots, but the lists of one transaction share a slot. A transaction reads a consistent snapshot of its lists
   and writes them only if none has changed."
   (:require [clojure.string :as str]
-            [jepsen [client :as client]
+            [jepsen [checker :as checker]
+                    [client :as client]
                     [generator :as gen]]
-            [jepsen.elastickv [client :as c]
+            [jepsen.elastickv [anomalies :as anomalies]
+                              [client :as c]
                               [member :as member]]
             [jepsen.tests.cycle.append :as append])
   (:import (redis.clients.jedis Jedis)))
@@ -72,15 +74,28 @@
   (teardown! [_ _])
   (close! [_ _] (c/close! connection)))
 
+(defn with-final-reads
+  "Extends a workload of list transactions, so that it finally reads every list. Without these reads, nothing would
+  reveal the loss of the last appends to a list."
+  [{:keys [checker] :as workload}]
+  (let [lists (atom (sorted-set))]
+    (-> workload
+        (update :generator (partial gen/map (fn [op] (swap! lists into (map second (:value op))) op)))
+        (assoc :final-generator (delay (for [k @lists]
+                                         (gen/until-ok (gen/repeat {:f :txn :value [[:r k nil]] :final? true}))))
+               :checker         (checker/compose
+                                  {:elle        checker
+                                   :final-reads (reify checker/Checker
+                                                  (check [_ _ history _] (anomalies/check-final-reads history)))})))))
+
+(defn- in-slot
+  "Returns a generator of transactions whose lists are all in the given slot."
+  [slot]
+  (->> (:generator (append/test {:key-count 3 :max-txn-length 4 :max-writes-per-key 32}))
+       (gen/map (fn [op] (update op :value (partial mapv (fn [[f k value]] [f (+ slot (* slots k)) value])))))))
+
 (defn workload
   [_]
-  (let [{:keys [checker]} (append/test {:consistency-models [:strict-serializable]})]
-    {:client    (->AppendClient nil)
-     :checker   checker
-     :generator (->> (for [slot (range slots)]
-                       (->> (:generator (append/test {:key-count 3 :max-txn-length 4 :max-writes-per-key 32}))
-                            (gen/map (fn [op]
-                                       (update op :value (partial mapv (fn [[f k value]]
-                                                                         [f (+ slot (* slots k)) value])))))))
-                     gen/mix
-                     (gen/stagger 1/40))}))
+  (with-final-reads {:client    (->AppendClient nil)
+                     :checker   (:checker (append/test {:consistency-models [:strict-serializable]}))
+                     :generator (gen/stagger 1/40 (gen/mix (map in-slot (range slots))))}))

@@ -1,65 +1,56 @@
 (ns jepsen.elastickv.workload.lock
-  "A fenced mutex that protects a counter. Each client acquires the mutex, increments the counter with a read and a
-  fenced write, releases the mutex, and tries to write again with the old fence. Only the fence prevents lost updates."
+  "Fenced mutexes that each protect a counter. A client acquires a mutex, increments the counter with a read and a
+  fenced write, releases the mutex, and tries to write again with the old fence. Only the fence prevents lost updates.
+  The client's node holds the mutex, so a holder loses its lease when that node is paused, cut off or killed."
   (:require [jepsen [checker :as checker]
                     [client :as client]
-                    [generator :as gen]]
+                    [generator :as gen]
+                    [random :as rand]]
             [jepsen.elastickv [anomalies :as anomalies]
-                              [client :as c]
-                              [member :as member]])
-  (:import (java.time Duration)))
+                              [application :as application]
+                              [client :as c]]))
 
-(def ^:private lease
-  "The lease is shorter than most faults, so that holders lose the mutex."
-  (Duration/ofSeconds 2))
+(def ^:private lease-ms
+  "The lease is shorter than most faults, so that holders lose their mutexes."
+  2000)
 
-(def ^:private longest-wait (Duration/ofSeconds 3))
-
-(defn- acquire!
-  "Returns a grant, or nil if the wait elapsed."
-  [test]
-  (.. (member/node test) coordination (withLease lease) (mutex "{b}mutex") (tryAcquire longest-wait) (orElse nil)))
-
-(defn- increment!
-  "Increments the counter, which is not in the slot of the mutex. Returns the new count, or nil if the fence is lost."
-  [test fence]
-  (let [store (member/store test)
-        id    (member/bytes-of "{a}count")
-        next  (inc (or (some-> (.get store id) (.orElse nil) .value .toUtf8 parse-long) 0))
-        batch (.. (member/api "Batch" "builder") (require fence) (put id (member/bytes-of next)) build)]
-    (when (.applied (.execute store batch))
-      next)))
+(def ^:private longest-wait-ms 3000)
 
 (defn- perform!
-  "Performs an operation. The atom `grant` holds the client's latest grant, even after its release."
-  [test grant {:keys [f] :as op}]
-  (when (= :acquire f)
-    (some-> @grant .close)
-    (reset! grant nil)
-    (reset! grant (acquire! test)))
-  (if-let [fence (some-> @grant .fence)]
-    (let [done (assoc op :type :ok :value {:token (.token fence)})]
-      (case f
-        :acquire done
-        :release (do (.close @grant) done)
-        :write   (if-let [written (increment! test fence)]
-                   (assoc-in done [:value :count] written)
-                   (assoc done :type :fail :error :fence-lost))))
-    (assoc op :type :fail :error :not-acquired)))
+  "Performs an operation. The atom `token` holds the token of the session's latest grant, even after its release."
+  [session token {:keys [f] {:keys [mutex]} :value :as op}]
+  (let [ok (fn [k v] (-> op (assoc :type :ok) (assoc-in [:value k] v)))]
+    (cond
+      (= :acquire f) (if (reset! token (application/call session "acquire" (str "mutex-" mutex) lease-ms longest-wait-ms))
+                       (ok :token @token)
+                       (assoc op :type :fail :error :not-acquired))
+      (nil? @token)  (assoc op :type :fail :error :not-acquired)
+      (= :release f) (ok :held? (application/call session "release"))
+      ; The counter is not in the slot of its mutex.
+      :else          (if-let [written (application/call session "increment" (str "count-" mutex))]
+                       (ok :count written)
+                       (assoc op :type :fail :error :fence-lost)))))
 
-(defrecord LockClient [grant]
+(defrecord LockClient [session token]
   client/Client
-  (open!  [this _ _] (assoc this :grant (atom nil)))
+  (open!  [this test node] (assoc this :session (application/session test node) :token (atom nil)))
   (setup! [_ _])
-  (invoke! [_ test op] (c/complete op #{} #(perform! test grant op)))
+  (invoke! [_ _ op]
+    (when (= :acquire (:f op))
+      (reset! token nil))
+    (let [op (assoc-in op [:value :token] @token)]
+      (c/complete op #{} #(perform! session token op))))
   (teardown! [_ _])
-  (close! [_ _] (some-> @grant .close)))
+  (close! [_ _] (application/close! session)))
 
 (defn workload
-  [_]
-  {:client    (->LockClient nil)
+  "Returns the lock workload. It has one mutex for each node, so that a fault usually hits a holder."
+  [{:keys [nodes faults]}]
+  {:client    (->LockClient nil nil)
    :checker   (reify checker/Checker
-                (check [_ _ history _] (anomalies/check-lock history)))
-   :generator (->> (cycle [{:f :acquire} {:f :write} {:f :release} {:f :write}])
+                (check [_ _ history _] (anomalies/check-lock (some #{:partition :pause :kill} faults) history)))
+   :generator (->> (fn []
+                     (let [mutex (rand/long (count nodes))]
+                       (for [f [:acquire :write :release :write]] {:f f :value {:mutex mutex}})))
                    gen/each-thread
                    (gen/stagger 1/60))})

@@ -1,0 +1,154 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Grant;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.NotAppliedException;
+import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.Transaction;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Serves one connection to the application port. The requests call the Java API in the node's own process, so faults
+ * hit the lock holders, transaction coordinators and subscribers too.
+ *
+ * <p>A request is a line of words. The response is a line of EDN: {@code [:ok value]}, {@code [:fail message]} if the
+ * request had no effect, {@code [:info message]} if its outcome is unknown, or {@code [:error message]} after an
+ * unexpected exception.
+ */
+final class Session implements Runnable {
+
+    private final ElastickvNode node;
+    private final Watchers watchers;
+    private final Socket socket;
+
+    /** The latest grant, even after its release, or null. */
+    private Grant grant;
+
+    Session(ElastickvNode node, Watchers watchers, Socket socket) {
+        this.node = node;
+        this.watchers = watchers;
+        this.socket = socket;
+    }
+
+    @Override
+    public void run() {
+        try (socket) {
+            socket.setTcpNoDelay(true);
+            BufferedReader requests = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+            for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+                socket.getOutputStream().write((respond(line.split(" ")) + "\n").getBytes(UTF_8));
+            }
+        } catch (IOException e) {
+            // The client closes its connection after a timeout, and has already recorded an unknown outcome.
+        } finally {
+            dropGrant(); // Otherwise the node would renew the lease forever.
+        }
+    }
+
+    private String respond(String[] words) {
+        try {
+            return "[:ok " + perform(words) + "]";
+        } catch (InvalidRequestException e) {
+            return unexpected(e);
+        } catch (NotAppliedException e) {
+            return "[:fail " + quote(e.getMessage()) + "]";
+        } catch (OutcomeUnknownException e) {
+            return "[:info " + quote(e.getMessage()) + "]";
+        } catch (RuntimeException | InterruptedException e) {
+            return unexpected(e);
+        }
+    }
+
+    private static String unexpected(Exception e) {
+        e.printStackTrace();
+        return "[:error " + quote(e.toString()) + "]";
+    }
+
+    /** Returns the text as an EDN string on one line. */
+    static String quote(String text) {
+        return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replaceAll("\\R", " ") + '"';
+    }
+
+    /** Performs a request, and returns an object whose string form is the result in EDN. */
+    private Object perform(String[] words) throws InterruptedException {
+        return switch (words[0]) {
+            case "acquire" -> acquire(words[1], millis(words[2]), millis(words[3]));
+            case "increment" -> increment(Bytes.utf8(words[1]));
+            case "release" -> release();
+            case "transact" -> transact(Boolean.parseBoolean(words[1]), Arrays.copyOfRange(words, 2, words.length));
+            case "cursor" -> quote(node.watchPrefix(Bytes.utf8(words[1])).now().text());
+            case "subscribe" -> quote(watchers.subscribe(words[1], words[2]));
+            case "changes" -> watchers.changes(words[1], Integer.parseInt(words[2]), millis(words[3]));
+            default -> throw new IllegalArgumentException("unknown request " + words[0]);
+        };
+    }
+
+    private static Duration millis(String word) {
+        return Duration.ofMillis(Long.parseLong(word));
+    }
+
+    /** Acquires a mutex. Returns the fencing token, or nil if the wait elapsed. */
+    private Object acquire(String mutex, Duration lease, Duration wait) throws InterruptedException {
+        dropGrant();
+        grant = node.coordination().withLease(lease).mutex(mutex).tryAcquire(wait).orElse(null);
+        return grant == null ? "nil" : grant.fence().token();
+    }
+
+    /** Increments a counter with a read and a fenced write. Returns the new count, or nil if the fence is lost. */
+    private Object increment(Bytes key) {
+        long next = 1 + node.store().get(key).map(found -> Long.parseLong(found.value().toUtf8())).orElse(0L);
+        Batch batch = Batch.builder()
+                .require(grant.fence())
+                .put(key, Bytes.utf8(Long.toString(next)))
+                .build();
+        return node.store().execute(batch).applied() ? next : "nil";
+    }
+
+    /** Releases the mutex, and returns whether the mutex was still held. */
+    private boolean release() {
+        boolean held = grant.isHeld();
+        grant.close();
+        return held;
+    }
+
+    private void dropGrant() {
+        Grant dropped = grant;
+        grant = null;
+        if (dropped != null) {
+            dropped.close();
+        }
+    }
+
+    /**
+     * Runs a transaction on lists of numbers. A step is {@code KEY} for a read, or {@code KEY=NUMBER} for an append.
+     * Returns the list that each step has found.
+     */
+    private List<String> transact(boolean declareKeys, String[] steps) {
+        List<String[]> parsed = Arrays.stream(steps).map(step -> step.split("=")).toList();
+        Function<Transaction, List<String>> body = transaction -> {
+            List<String> found = new ArrayList<>();
+            for (String[] step : parsed) {
+                Bytes key = Bytes.utf8(step[0]);
+                String list = transaction.get(key).map(Bytes::toUtf8).orElse("");
+                if (step.length > 1) {
+                    transaction.put(key, Bytes.utf8(list + step[1] + " "));
+                }
+                found.add("[" + list + "]");
+            }
+            return found;
+        };
+        List<Bytes> keys = parsed.stream().map(step -> Bytes.utf8(step[0])).distinct().toList();
+        return declareKeys ? node.store().transact(keys, body) : node.store().transact(body);
+    }
+}
