@@ -2,6 +2,8 @@ import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.jgroupsraft.JGroupsRaft;
 import io.elastickv.redis.RedisAdapter;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,6 +50,14 @@ public final class JepsenNode implements Callable<Integer> {
     @Option(names = "--lease-reads")
     private boolean leaseReads;
 
+    /** The storage, or null for the node's default. */
+    @Option(names = "--storage")
+    private StorageEngine storage;
+
+    /** The founding members on the jgroups-raft engine. Without them, the node uses the default engine. */
+    @Option(names = "--jgroups-raft-members", split = ",")
+    private List<String> members = List.of();
+
     public static void main(String[] args) {
         System.exit(new CommandLine(new JepsenNode())
                 .setExecutionExceptionHandler((e, line, parsed) -> {
@@ -86,7 +96,15 @@ public final class JepsenNode implements Callable<Integer> {
         if (leaseReads) {
             builder.leaseReads();
         }
-        return builder.shards(8).seeds(seeds).join(join);
+        if (storage != null) {
+            builder.storage(storage);
+        }
+        if (members.isEmpty()) {
+            builder.shards(8);
+        } else {
+            builder.replication(JGroupsRaft.members(members));
+        }
+        return builder.seeds(seeds).join(join);
     }
 
     /** Waits without a limit, because the other nodes may be down for a long time. */

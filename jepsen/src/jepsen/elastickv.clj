@@ -11,7 +11,8 @@
                               [machines :as machines]
                               [matrix :as matrix]
                               [member :as member]
-                              [nemesis :as nemesis]]
+                              [nemesis :as nemesis]
+                              [support :as support]]
             [jepsen.elastickv.workload [append :as append]
                                        [bank :as bank]
                                        [counter :as counter]
@@ -43,12 +44,13 @@
   "The default values of the command-line options."
   {:workload :register
    :faults   [:partition]
+   :engine   :built-in
    :interval 5
    :jvm-opts "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"})
 
 (defn elastickv-test
   "Returns the Jepsen test for the given options."
-  [{:keys [nodes ssh-hosts workload faults time-limit bug lease-reads] :as options}]
+  [{:keys [nodes ssh-hosts workload faults time-limit] :as options}]
   (let [{:keys [generator final-generator checker] :as chosen} ((workloads workload) options)
         package (nemesis/package options recovery-seconds)]
     (merge tests/noop-test
@@ -56,8 +58,7 @@
            (if ssh-hosts (machines/on-hosts nodes) (machines/in-namespaces nodes))
            ; Adds the workload's client and any test keys that the workload's checker needs.
            (dissoc chosen :generator :final-generator :checker)
-           {:name      (str/join " " (concat [(name workload)] (map name faults) (when lease-reads ["leases"])
-                                             (when bug [bug])))
+           {:name      (str/join " " (concat [(name workload)] (map name faults) (matrix/variant options)))
             :db        (db/db)
             :member    (member/member)
             :nonserializable-keys [:member]
@@ -86,9 +87,20 @@
   [:parse-fn #(mapv keyword (remove #{"" "none"} (str/split % #",")))
    :validate [#(every? known %) (cli/one-of known)]])
 
+(defn- one-name
+  "Returns the option settings that parse one of the `known` names."
+  [known]
+  [:parse-fn keyword :validate [known (cli/one-of known)]])
+
+(def ^:private fault-names (conj (set (keys nemesis/packages)) :all))
+
 (def ^:private options-of-all
   "The options that a single test and the matrix have in common."
-  [[nil "--interval SECONDS" "Time between faults of a kind, on average"
+  [(into [nil "--engine NAME" "The replication engine: built-in or jgroups-raft" :default (:engine defaults)]
+         (one-name #{:built-in :jgroups-raft}))
+   (into [nil "--storage NAME" "Where the nodes keep their values: off-heap, heap or disk"]
+         (one-name #{:off-heap :heap :disk}))
+   [nil "--interval SECONDS" "Time between faults of a kind, on average"
     :default (:interval defaults) :parse-fn parse-double :validate [pos? "Must be positive"]]
    [nil "--all-at-once" "Nodes are killed, paused, slowed or filled up all together, never one by one"]
    ; Each key is shared by one client per node.
@@ -101,22 +113,38 @@
 (def ^:private options-of-one
   [["-w" "--workload NAME" "What the clients do"
     :default (:workload defaults) :parse-fn keyword :validate [workloads (cli/one-of workloads)]]
-   (into ["-f" "--faults NAMES" "What happens meanwhile, separated by commas; or none" :default (:faults defaults)]
-         (names nemesis/packages))])
+   (into ["-f" "--faults NAMES" "What happens meanwhile, separated by commas; or all, or none" :default (:faults defaults)]
+         (names fault-names))])
 
 (def ^:private options-of-matrix
   [(into ["-w" "--workloads NAMES" "What the clients do, separated by commas" :default (keys workloads)]
          (names workloads))
    ["-f" "--fault-sets SETS" "What happens meanwhile, such as kill,partition+loss,all,none"
-    :default matrix/each-and-all :default-desc "each alone, and all" :parse-fn matrix/parse-faults
-    :validate [#(every? nemesis/packages (flatten %)) (cli/one-of nemesis/packages)]]
+    :default nil :default-desc "each alone, and all" :parse-fn matrix/parse-faults
+    :validate [#(every? fault-names (flatten %)) (cli/one-of fault-names)]]
    [nil "--rows DIRECTORY" "Where each test leaves its row of the table; what has one is not run" :default "target/matrix"]])
+
+(defn- refuse-unsupported
+  "Adds an error to a parsed command line for each unsupported combination in the options of the given tests."
+  [parsed tests]
+  (update parsed :errors concat (distinct (mapcat support/refusals tests))))
+
+(defn- check-one
+  [parsed]
+  (let [parsed (update parsed :options matrix/expand)]
+    (refuse-unsupported parsed [(:options parsed)])))
+
+(defn- check-matrix
+  [parsed]
+  (refuse-unsupported parsed (matrix/tests (:options parsed))))
 
 (defn -main
   [& arguments]
-  (cli/run! (merge (cli/single-test-cmd {:test-fn elastickv-test :opt-spec (into options-of-one options-of-all)})
+  (cli/run! (merge (cli/single-test-cmd {:test-fn  elastickv-test
+                                         :opt-spec (into options-of-one options-of-all)
+                                         :opt-fn   check-one})
                    {"test-all" {:opt-spec (cli/merge-opt-specs cli/test-opt-spec (into options-of-matrix options-of-all))
-                                :opt-fn   cli/test-opt-fn
+                                :opt-fn   (comp check-matrix cli/test-opt-fn)
                                 :run      #(matrix/run! elastickv-test (:options %))}}
                    {"check" {:opt-spec [cli/help-opt]
                              :usage    "Usage: lein run check FILE...\n\nChecks histories of registers, as the JUnit tests write them."

@@ -64,7 +64,7 @@
     [:--seeds (str/join "," (machines/cluster-addresses test (:nodes test)))]))
 
 (defn- start!
-  [{:keys [faults] :as test} node]
+  [{:keys [engine faults nodes storage] :as test} node]
   (cu/start-daemon!
     {:logfile           (file node "log")
      :pidfile           (file node "pid")
@@ -81,6 +81,8 @@
     :--application-port application/port
     (contacts test node)
     (when (:lease-reads test) [:--lease-reads])
+    (when storage [:--storage (-> storage name str/upper-case (str/replace "-" "_"))])
+    (when (= :jgroups-raft engine) [:--jgroups-raft-members (str/join "," nodes)])
     :--data (file node "disk/data")))
 
 (defn- kill!

@@ -7,29 +7,45 @@
             [clojure.tools.logging :refer [warn]]
             [jepsen [core :as jepsen]
                     [store :as store]]
-            [jepsen.elastickv.nemesis :as nemesis]))
+            [jepsen.elastickv [nemesis :as nemesis]
+                              [support :as support]]))
 
-(def ^:private all-faults (vec (keys nemesis/packages)))
-
-(def each-and-all
-  "The default fault sets: each fault alone, and all faults together."
-  (conj (mapv vector all-faults) all-faults))
+(defn all-faults
+  "Returns all faults that can run with the options."
+  [options]
+  (support/supported-faults options (keys nemesis/packages)))
 
 (defn parse-faults
   "Parses comma-separated sets of faults, such as kill,partition+loss,all,none."
   [text]
   (for [names (str/split text #",")]
-    (case names
-      "all"  all-faults
-      "none" []
-      (mapv keyword (str/split names #"\+")))))
+    (if (= "none" names) [] (mapv keyword (str/split names #"\+")))))
+
+(defn expand
+  "Returns the options of one test, with the fault :all replaced by the supported faults."
+  [{:keys [faults] :as options}]
+  (cond-> options (some #{:all} faults) (assoc :faults (vec (distinct (concat (remove #{:all} faults) (all-faults options)))))))
+
+(defn tests
+  "Returns the options of each test of a matrix. By default, a workload runs with each fault alone, and with all."
+  [{:keys [workloads fault-sets] :as options}]
+  (for [workload workloads
+        :let     [options (assoc options :workload workload)]
+        faults   (or fault-sets (conj (mapv vector (all-faults options)) [:all]))]
+    (expand (assoc options :faults faults))))
+
+(defn variant
+  "Returns the words that distinguish a test's nodes from the default."
+  [{:keys [engine storage lease-reads bug]}]
+  (keep identity [(when (= :jgroups-raft engine) (name engine)) (some-> storage name) (when lease-reads "leases") bug]))
 
 (defn- title
-  [faults]
-  (cond
-    (empty? faults)                   "none"
-    (= (set all-faults) (set faults)) "all"
-    :else                             (str/join "+" (map name faults))))
+  [{:keys [faults] :as options}]
+  (str/join " " (cons (cond
+                        (empty? faults)                             "none"
+                        (= (set (all-faults options)) (set faults)) "all"
+                        :else                                       (str/join "+" (map name faults)))
+                      (variant options))))
 
 (defn- verdict
   "Returns a one-word verdict. If the test is not valid, the verdict is followed by the path of the test's results."
@@ -39,13 +55,13 @@
     (str "**" (case valid? false "invalid", :unknown "unknown", "crashed") "**: `" (store/path test) "`")))
 
 (defn- row
-  [{:keys [workload faults time-limit results] :as test}]
+  [{:keys [workload time-limit results] :as test}]
   (let [{:keys [stats availability]} results
         {:keys [longest-pause served-after-repair]} availability
         number  #(if % (format "%,d" %) "")
         seconds #(if % (format "%.1f s" (double %)) "never")
         served  (vals served-after-repair)]
-    (str "| " (str/join " | " [(str "`" (name workload) "`") (title faults) time-limit
+    (str "| " (str/join " | " [(str "`" (name workload) "`") (title test) time-limit
                                (number (:count stats)) (number (:ok-count stats))
                                (number (:fail-count stats)) (number (:info-count stats))
                                (seconds (:seconds longest-pause))
@@ -64,13 +80,12 @@
 
 (defn run!
   "Runs the tests that have no row yet. `test-fn` creates a test from options."
-  [test-fn {:keys [workloads fault-sets rows] :as options}]
+  [test-fn {:keys [rows] :as options}]
   (.mkdirs (io/file rows))
   ; Disable the links to the latest test, because parallel processes would race to update them.
   (with-redefs [store/update-symlink! (constantly nil)]
-    (doseq [workload workloads
-            faults   fault-sets
-            :let     [file (io/file rows (str (name workload) " " (title faults) ".row"))]
+    (doseq [{:keys [workload] :as one} (tests options)
+            :let  [file (io/file rows (str (name workload) " " (title one) ".row"))]
             ; The process that creates the file runs the test.
-            :when    (.createNewFile file)]
-      (spit file (row (run-test! (test-fn (assoc options :workload workload :faults faults))))))))
+            :when (.createNewFile file)]
+      (spit file (row (run-test! (test-fn one)))))))

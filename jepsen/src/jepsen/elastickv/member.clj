@@ -38,6 +38,13 @@
   (and (realized? library)
        (instance? (class-of (str "io.elastickv.api." simple-name)) throwable)))
 
+(defn- builder
+  "Returns a builder for a node that can reach the test's cluster."
+  [{:keys [engine nodes] :as test}]
+  (let [static #(Reflector/invokeStaticMethod (class-of %1) ^String %2 (object-array %&))]
+    (cond-> (.seeds (static "io.elastickv.embedded.Elastickv" "builder") ^Collection (machines/cluster-addresses test nodes))
+      (= :jgroups-raft engine) (.replication (static "io.elastickv.jgroupsraft.JGroupsRaft" "members" nodes)))))
+
 (defn- start!
   [test]
   (let [thread   (Thread/currentThread)
@@ -45,10 +52,9 @@
     ; The library's threads inherit the context class loader.
     (.setContextClassLoader thread @library)
     (try
-      (let [node (.. (Reflector/invokeStaticMethod (class-of "io.elastickv.embedded.Elastickv") "builder" (object-array 0))
+      (let [node (.. (builder test)
                      (name (str "jepsen-" (.pid (ProcessHandle/current))))
                      (address (machines/own-address test) (int 0))
-                     (seeds ^Collection (machines/cluster-addresses test (:nodes test)))
                      storageless
                      (requestTimeout (Duration/ofSeconds 5))
                      start)]

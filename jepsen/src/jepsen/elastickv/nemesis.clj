@@ -195,13 +195,15 @@
 
 (defn- rearrangements
   "Returns the kinds of placement operations that are possible for a shard. `others` are the nodes without a replica."
-  [others]
-  (cond-> [:split :merge :transfer] (seq others) (conj :move)))
+  [engine others]
+  (if (= :jgroups-raft engine)
+    [:transfer]
+    (cond-> [:split :merge :transfer] (seq others) (conj :move))))
 
 (defn- rearrange!
   "Requests one random placement operation, as an operator might. An operation that outlasts the timeout continues in
   the background, but does not count as injected."
-  [{:keys [ending] :as test}]
+  [{:keys [ending engine] :as test}]
   (let [member   (member/node test)
         admin    (.admin member)
         patience (Duration/ofSeconds (if ending 10 1))
@@ -211,7 +213,7 @@
         slots    (first (.slots shard))
         replica  (rand/nth (vec (.replicas shard)))
         others   (vec (remove (set (.replicas shard)) (:nodes test)))]
-    (case (rand/nth (rearrangements others))
+    (case (rand/nth (rearrangements engine others))
       :split    (let [slot (+ (.first slots) 1 (rand/long (max 1 (dec (.size slots)))))]
                   (.splitShard admin id slot patience)
                   (injected [:split id slot]))

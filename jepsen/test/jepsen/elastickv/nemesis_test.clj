@@ -29,5 +29,5 @@
     false false false 9 1))
 
 (deftest a-replica-moves-only-if-some-node-has-none
-  (is (some #{:move} (#'nemesis/rearrangements ["n4"])))
-  (is (not-any? #{:move} (#'nemesis/rearrangements []))))
+  (is (some #{:move} (#'nemesis/rearrangements :built-in ["n4"])))
+  (is (not-any? #{:move} (#'nemesis/rearrangements :built-in []))))
