@@ -2,11 +2,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.QueueMessage;
 import io.elastickv.api.Transaction;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -15,12 +18,15 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.function.Function;
 
 /**
  * Serves one connection to the application port. The requests call the Java API in the node's own process, so faults
- * hit the lock holders, transaction coordinators and subscribers too.
+ * hit the lock holders, transaction coordinators, subscribers and consumers too.
  *
  * <p>A request is a line of words. The response is a line of EDN: {@code [:ok value]}, {@code [:fail message]} if the
  * request had no effect, {@code [:info message]} if its outcome is unknown, or {@code [:error message]} after an
@@ -31,6 +37,9 @@ final class Session implements Runnable {
     private final ElastickvNode node;
     private final Watchers watchers;
     private final Socket socket;
+
+    /** The unacknowledged deliveries of this connection, by receipt. */
+    private final Map<String, QueueMessage<Long>> deliveries = new HashMap<>();
 
     /** The latest grant, even after its release, or null. */
     private Grant grant;
@@ -90,6 +99,10 @@ final class Session implements Runnable {
             case "cursor" -> quote(node.watchPrefix(Bytes.utf8(words[1])).now().text());
             case "subscribe" -> quote(watchers.subscribe(words[1], words[2]));
             case "changes" -> watchers.changes(words[1], Integer.parseInt(words[2]), millis(words[3]));
+            case "enqueue" -> queue(words[1]).enqueue(Long.parseLong(words[2]));
+            case "receive" -> receive(queue(words[1]).withVisibilityTimeout(millis(words[2])), millis(words[3]));
+            case "acknowledge" -> acknowledge(words[1]);
+            case "count" -> queue(words[1]).counts().size();
             default -> throw new IllegalArgumentException("unknown request " + words[0]);
         };
     }
@@ -128,6 +141,29 @@ final class Session implements Runnable {
         if (dropped != null) {
             dropped.close();
         }
+    }
+
+    /** Returns a queue whose messages never become dead letters. */
+    private DistributedQueue<Long> queue(String name) {
+        return node.queue(name, Codecs.int64()).withMaxDeliveries(Integer.MAX_VALUE);
+    }
+
+    /** Receives a message. Returns nil if the wait elapsed. */
+    private String receive(DistributedQueue<Long> queue, Duration wait) {
+        QueueMessage<Long> message = queue.receive(wait).orElse(null);
+        if (message == null) {
+            return "nil";
+        }
+        String receipt = UUID.randomUUID().toString();
+        deliveries.put(receipt, message);
+        return "{:message " + message.value() + " :id " + message.id() + " :delivery " + message.deliveries()
+                + " :receipt " + quote(receipt) + "}";
+    }
+
+    /** Acknowledges a message. Returns false if the delivery is stale, or belonged to an earlier connection. */
+    private boolean acknowledge(String receipt) {
+        QueueMessage<Long> message = deliveries.remove(receipt);
+        return message != null && message.acknowledge();
     }
 
     /**

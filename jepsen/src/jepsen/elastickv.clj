@@ -18,6 +18,7 @@
                                        [counter :as counter]
                                        [expiry :as expiry]
                                        [lock :as lock]
+                                       [queue :as queue]
                                        [register :as register]
                                        [set :as set]
                                        [transaction :as transaction]
@@ -30,6 +31,7 @@
    :counter     counter/workload
    :expiry      expiry/workload
    :lock        lock/workload
+   :queue       queue/workload
    :register    register/workload
    :set         set/workload
    :transaction transaction/workload

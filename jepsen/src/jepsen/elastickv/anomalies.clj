@@ -116,6 +116,42 @@
            :lists  (count appends)
            :unread (count unread))))
 
+(defn- message-anomalies
+  "Returns the anomalies in the calls that name one message."
+  [hidden-nanos emptied? calls]
+  (let [delivery (comp :delivery :value)
+        enqueues (matching calls #{:ok :info} #{:enqueue})
+        receives (sort-by delivery (matching calls #{:ok} #{:receive}))
+        pairs    (partition 2 1 receives)
+        acks     (matching calls #{:ok} #{:acknowledge})
+        queues   (set (map (comp :queue :value) enqueues))]
+    {:lost               (when (and emptied? (empty? (matching calls #{:ok :info} #{:acknowledge})))
+                           (take 1 (matching calls #{:ok} #{:enqueue :receive})))
+     :never-enqueued     (remove (comp queues :queue :value) receives)
+     :enqueued-twice     (filter #(apply not= (map (comp :id :value) %)) pairs)
+     :delivery-repeated  (filter #(apply = (map delivery %)) pairs)
+     :not-hidden         (filter (fn [[a b]] (< (- (:time b) (:began a)) hidden-nanos)) pairs)
+     :acknowledged-twice (when (next acks) [acks])
+     ; Either the acknowledgement was stale, or it did not delete the message.
+     :not-last-delivery  (for [ack acks, receive receives :when (< (delivery ack) (delivery receive))] [ack receive])}))
+
+(defn check-queue
+  "Checks the history of work queues. An :enqueue has the value {:queue q :message unique-number}. A successful :receive
+  adds the message's :id and the number of this :delivery, and an :acknowledge repeats that value. A received message
+  must stay hidden for `hidden-nanos`. A :count returns the size of all queues, and begins after all enqueues."
+  [hidden-nanos history]
+  (let [calls    (calls history)
+        emptied? (some (comp zero? :value) (matching calls #{:ok} #{:count}))
+        messages (vals (dissoc (group-by (comp :message :value) calls) nil))
+        acks     (matching calls #{:ok} #{:acknowledge})]
+    (assoc (verdict (and emptied? (seq acks))
+                    (apply merge-with into {} (for [calls messages]
+                                                (update-vals (message-anomalies hidden-nanos emptied? calls) vec))))
+           :enqueued     (count (matching calls #{:ok} #{:enqueue}))
+           :acknowledged (count acks)
+           :redelivered  (count (filter #(< 1 (:delivery (:value %))) (matching calls #{:ok} #{:receive})))
+           :emptied?     (boolean emptied?))))
+
 (defn- streams
   "Returns a map from each watcher to its changes before the first reset or failure. A reset is a legal gap."
   [watches]

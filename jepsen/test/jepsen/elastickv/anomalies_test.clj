@@ -82,6 +82,35 @@
       false [:never-injected] [kill skipped]
       false [:crashed]        [kill wipe crashed])))
 
+(def ^:private check-queue
+  "In these histories, a message is hidden for long enough if another call separates two of its deliveries."
+  (partial anomalies/check-queue 20))
+
+(defn- enqueue [type] [type :enqueue {:queue :q :message 7}])
+(defn- receive [delivery] [:ok :receive {:queue :q :message 7 :id 1 :delivery delivery}])
+(defn- ack [type delivery] [type :acknowledge {:queue :q :message 7 :id 1 :delivery delivery}])
+(def ^:private nothing [:fail :receive {:queue :q}])
+(def ^:private emptied [:ok :count 0])
+
+(deftest legal-queue-histories-are-accepted
+  (are [calls] (true? (outcome check-queue calls))
+    [(enqueue :ok) (receive 1) (ack :ok 1) emptied]
+    [(enqueue :info) (receive 1) (ack :info 1) (receive 3) (ack :ok 3) emptied]
+    [(enqueue :ok) (receive 1) nothing (receive 2) (ack :fail 1) (ack :ok 2) emptied]))
+
+(deftest queue-anomalies-are-found
+  (are [expected calls] (= expected (outcome check-queue calls))
+    :unknown               [(enqueue :ok) (receive 1) (ack :ok 1) [:ok :count 1]]
+    #{:lost}               [(enqueue :ok) emptied]
+    #{:lost}               [(enqueue :info) (receive 1) (ack :fail 1) emptied]
+    #{:never-enqueued}     [(enqueue :fail) (receive 1)]
+    #{:enqueued-twice}     [(enqueue :ok) (receive 1) nothing (assoc-in (receive 2) [2 :id] 2)]
+    #{:delivery-repeated}  [(enqueue :ok) (receive 1) nothing (receive 1)]
+    #{:not-hidden}         [(enqueue :ok) (receive 1) (receive 2)]
+    #{:acknowledged-twice} [(enqueue :ok) (receive 1) (ack :ok 1) (ack :ok 1)]
+    #{:not-last-delivery}  [(enqueue :ok) (receive 1) (ack :ok 1) (receive 2)]
+    #{:not-last-delivery}  [(enqueue :ok) (receive 1) nothing (receive 2) (ack :ok 1)]))
+
 (defn- put [k value] [:ok :write [k value]])
 
 (defn- saw
