@@ -2,6 +2,8 @@ import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.jgroupsraft.JGroupsRaft;
 import io.elastickv.redis.RedisAdapter;
@@ -58,6 +60,10 @@ public final class JepsenNode implements Callable<Integer> {
     @Option(names = "--jgroups-raft-members", split = ",")
     private List<String> members = List.of();
 
+    /** The directory in which disposable instances meet, or null if the node is not disposable. */
+    @Option(names = "--meeting-place")
+    private Path meetingPlace;
+
     public static void main(String[] args) {
         System.exit(new CommandLine(new JepsenNode())
                 .setExecutionExceptionHandler((e, line, parsed) -> {
@@ -104,7 +110,14 @@ public final class JepsenNode implements Callable<Integer> {
         } else {
             builder.replication(JGroupsRaft.members(members));
         }
-        return builder.seeds(seeds).join(join);
+        if (meetingPlace == null) {
+            return builder.seeds(seeds).join(join);
+        }
+        // Network namespaces share the boot ID by which a node would recognize its machine.
+        return builder.disposable()
+                .machine(host)
+                .meetingPlace(MeetingPlace.directory(meetingPlace))
+                .waitForMeetingPlace(MeetingPlaceWait.ALWAYS);
     }
 
     /** Waits without a limit, because the other nodes may be down for a long time. */

@@ -103,12 +103,20 @@ final class Session implements Runnable {
             case "receive" -> receive(queue(words[1]).withVisibilityTimeout(millis(words[2])), millis(words[3]));
             case "acknowledge" -> acknowledge(words[1]);
             case "count" -> queue(words[1]).counts().size();
+            case "ready" -> ready();
             default -> throw new IllegalArgumentException("unknown request " + words[0]);
         };
     }
 
     private static Duration millis(String word) {
         return Duration.ofMillis(Long.parseLong(word));
+    }
+
+    /** Returns the ID of the cluster if the node is ready and can read a key. */
+    private String ready() {
+        node.awaitReady(Duration.ofSeconds(1));
+        node.store().get(Bytes.utf8("ready"));
+        return quote(node.cluster().clusterId());
     }
 
     /** Acquires a mutex. Returns the fencing token, or nil if the wait elapsed. */

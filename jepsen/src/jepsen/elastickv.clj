@@ -42,6 +42,10 @@
   within this time."
   20)
 
+(def ^:private warm-up-seconds
+  "The seconds for which clients run before the first fault, which would otherwise find no data and no lock holder."
+  5)
+
 (def defaults
   "The default values of the command-line options."
   {:workload :register
@@ -70,7 +74,8 @@
                          ; fault, however long the faults took.
                          (gen/shortest-any
                            (gen/clients generator)
-                           (gen/nemesis [(gen/time-limit time-limit (or (:generator package) (gen/sleep time-limit)))
+                           (gen/nemesis [(gen/sleep warm-up-seconds)
+                                         (gen/time-limit time-limit (or (:generator package) (gen/sleep time-limit)))
                                          (:final-generator package)
                                          (gen/sleep recovery-seconds)
                                          (gen/log "The clients have had their time")]))
@@ -102,9 +107,10 @@
          (one-name #{:built-in :jgroups-raft}))
    (into [nil "--storage NAME" "Where the nodes keep their values: off-heap, heap or disk"]
          (one-name #{:off-heap :heap :disk}))
+   [nil "--disposable" "The nodes are disposable instances, whose writes wait for a meeting place"]
    [nil "--interval SECONDS" "Time between faults of a kind, on average"
     :default (:interval defaults) :parse-fn parse-double :validate [pos? "Must be positive"]]
-   [nil "--all-at-once" "Nodes are killed, paused, slowed or filled up all together, never one by one"]
+   [nil "--all-at-once" "Nodes are killed, lost, paused, slowed or filled up all together, never one by one"]
    ; Each key is shared by one client per node.
    [nil "--concurrency NUMBER" "How many clients, a multiple of the nodes" :default "2n"]
    [nil "--lease-reads" "The nodes answer reads under leases"]

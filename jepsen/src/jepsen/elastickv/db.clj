@@ -39,6 +39,18 @@
   [node signal]
   (= "sent" (with-process! node (str "! kill -" signal " $pid 2>/dev/null || echo sent"))))
 
+(defn running?
+  [node]
+  (signal! node 0))
+
+(defn terminate!
+  "Asks a node's process to stop, and waits up to `seconds`. Returns :stopped, :still-running or :not-running."
+  [node seconds]
+  (if (signal! node "TERM")
+    (do (with-process! node (str "timeout " seconds " tail --pid=$pid -s 0.1 -f /dev/null || true"))
+        (if (running? node) :still-running :stopped))
+    :not-running))
+
 (defn- with-clock
   "Returns a command prefix that offsets the process's wall clock by the amount in the node's clock file. The monotonic
   clock, and therefore the length of timeouts, is not affected."
@@ -59,9 +71,20 @@
   "Returns the options with which a node finds its cluster. A node that has left must join again. A node that has lost
   its disk is still a member and uses the seeds."
   [test node]
-  (if (some #{node} (member/left test))
-    [:--join  (str/join "," (machines/cluster-addresses test (remove #{node} (:nodes test))))]
-    [:--seeds (str/join "," (machines/cluster-addresses test (:nodes test)))]))
+  (cond
+    (:disposable test)                [:--meeting-place machines/meeting-place]
+    (some #{node} (member/left test)) [:--join (str/join "," (machines/cluster-addresses test (remove #{node} (:nodes test))))]
+    :else                             [:--seeds (str/join "," (machines/cluster-addresses test (:nodes test)))]))
+
+(defn- instance-name
+  "Returns the name under which a node starts. Each disposable instance has a new name."
+  [test node]
+  (cond-> node (:disposable test) (str "-" (System/currentTimeMillis))))
+
+(defn- node-of
+  "Returns the test's node that runs the instance with the given name."
+  [test instance]
+  (cond-> instance (:disposable test) (str/replace #"-\d+$" "")))
 
 (defn- start!
   [{:keys [engine faults nodes storage] :as test} node]
@@ -74,7 +97,7 @@
     (when (some #{:clock} faults) (with-clock node))
     :java (str/split (:jvm-opts test) #" +")
     :-jar (file node "node.jar")
-    :--name node
+    :--name (instance-name test node)
     :--host (get (:addresses test) node)
     :--port machines/cluster-port
     :--redis-port client/redis-port
@@ -146,10 +169,10 @@
   db/Primary
   ; Almost every node leads some shard, so return the leader of one randomly chosen shard.
   (primaries [_ test]
-    (let [shards (.. (member/node test) cluster shards)]
+    (let [shards (some-> @(:member test) .cluster .shards)]
       (when (seq shards)
         (when-let [leader (.. (rand/nth (vec shards)) leader (orElse nil))]
-          [leader]))))
+          [(node-of test leader)]))))
   ; Start the storageless member before the first fault, because it can only join a cluster that is available.
   (setup-primary! [_ test _] (member/node test)))
 

@@ -126,6 +126,10 @@
 
 (def cluster-port "The port for traffic between nodes." 7801)
 
+(def meeting-place
+  "The directory in which disposable instances meet. All namespaces share it, and it is deleted with the network."
+  "/tmp/elastickv-jepsen/meeting-place")
+
 (defn cluster-addresses
   "Returns the host:port addresses at which the nodes reach each other."
   [test nodes]

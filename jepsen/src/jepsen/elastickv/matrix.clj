@@ -36,8 +36,9 @@
 
 (defn variant
   "Returns the words that distinguish a test's nodes from the default."
-  [{:keys [engine storage lease-reads bug]}]
-  (keep identity [(when (= :jgroups-raft engine) (name engine)) (some-> storage name) (when lease-reads "leases") bug]))
+  [{:keys [bug disposable engine lease-reads storage]}]
+  (keep identity [(when (= :jgroups-raft engine) (name engine)) (some-> storage name)
+                  (when disposable "disposable") (when lease-reads "leases") bug]))
 
 (defn- title
   [{:keys [faults] :as options}]

@@ -40,10 +40,15 @@
 
 (defn- builder
   "Returns a builder for a node that can reach the test's cluster."
-  [{:keys [engine nodes] :as test}]
-  (let [static #(Reflector/invokeStaticMethod (class-of %1) ^String %2 (object-array %&))]
-    (cond-> (.seeds (static "io.elastickv.embedded.Elastickv" "builder") ^Collection (machines/cluster-addresses test nodes))
-      (= :jgroups-raft engine) (.replication (static "io.elastickv.jgroupsraft.JGroupsRaft" "members" nodes)))))
+  [{:keys [disposable engine nodes] :as test}]
+  (let [static  (fn [class-name ^String method & arguments]
+                  (Reflector/invokeStaticMethod (class-of class-name) method (object-array arguments)))
+        builder (static "io.elastickv.embedded.Elastickv" "builder")]
+    (when (= :jgroups-raft engine)
+      (.replication builder (static "io.elastickv.jgroupsraft.JGroupsRaft" "members" nodes)))
+    (if disposable
+      (.meetingPlace builder (static "io.elastickv.embedded.MeetingPlace" "directory" (.toPath (io/file machines/meeting-place))))
+      (.seeds builder ^Collection (machines/cluster-addresses test nodes)))))
 
 (defn- start!
   [test]
@@ -85,6 +90,14 @@
       (reset! member nil)
       (.close node))))
 
+(defn follow!
+  "Closes the storageless node unless it belongs to the cluster with the given ID, so that its next use joins that
+  cluster. A cluster gets a new ID when it continues from its meeting place after the loss of all instances."
+  [{:keys [member] :as test} cluster-id]
+  (when-let [node @member]
+    (when (not= cluster-id (.. node cluster clusterId))
+      (leave! test))))
+
 (defn- known
   "Returns the names of the known nodes that match a predicate, or nil if the storageless node is not running."
   [{:keys [member]} matches?]
@@ -96,11 +109,16 @@
   [test]
   (known test #(= "DRAINING" (str (.lifecycle %)))))
 
+(defn members
+  "Returns the names of the nodes that store data, or nil if the storageless node is not running."
+  [test]
+  (known test #(.member %)))
+
 (defn left
   "Returns the test's nodes that have left the cluster."
   [{:keys [nodes] :as test}]
-  (when-let [members (known test #(.member %))]
-    (remove members nodes)))
+  (when-let [present (members test)]
+    (remove present nodes)))
 
 (defn store
   "Returns the store of the test's storageless node."

@@ -13,6 +13,7 @@
             [jepsen.elastickv [anomalies :as anomalies]
                               [db :as node]
                               [disk :as disk]
+                              [instances :as instances]
                               [machines :as machines]
                               [member :as member]]
             [jepsen.nemesis.combined :as nc])
@@ -212,7 +213,7 @@
         id       (.id shard)
         slots    (first (.slots shard))
         replica  (rand/nth (vec (.replicas shard)))
-        others   (vec (remove (set (.replicas shard)) (:nodes test)))]
+        others   (vec (remove (set (.replicas shard)) (member/members test)))]
     (case (rand/nth (rearrangements engine others))
       :split    (let [slot (+ (.first slots) 1 (rand/long (max 1 (dec (.size slots)))))]
                   (.splitShard admin id slot patience)
@@ -332,19 +333,56 @@
                                (node/await-start node (if ending 15 2))))]
     (cond-> returned (seq returned) injected)))
 
+(def ^:private rollout-steps (atom 0))
+
+(defn- roll!
+  "Performs one step of a rollout, which replaces the instances in turn. The step counts as injected only if the old
+  instance has stopped by itself."
+  [{:keys [nodes] :as test}]
+  (let [machine (nth nodes (mod (swap! rollout-steps inc) (count nodes)))
+        outcome (c/on-nodes test [machine] instances/roll!)]
+    (cond-> outcome (= :stopped (first (outcome machine))) injected)))
+
+(defn- lose-machines!
+  "Kills some instances and deletes their data. A workload can limit their number with :most-lost-machines."
+  [{:keys [nodes most-lost-machines] :as test}]
+  (let [lost (take (or most-lost-machines (count nodes)) (rand/shuffle (victims test)))]
+    (injected-if-any :killed (c/on-nodes test lost instances/lose!))))
+
+(def ^:private replacement-seconds "How long the end of a test waits for a ready instance on every machine." 60)
+
+(defn- platform
+  "Returns the package that replaces exited instances, as a platform does. It is not a fault, so tests of disposable
+  instances always include it."
+  [{:keys [interval]}]
+  {:nemesis         (reify
+                      n/Reflection
+                      (fs [_] #{:replace-exited})
+                      n/Nemesis
+                      (setup! [this _] this)
+                      (invoke! [_ test {:keys [value] :as op}]
+                        (assoc op :value (if (= :ending value)
+                                           (instances/await-all! test replacement-seconds)
+                                           (instances/replace-exited! test))))
+                      (teardown! [_ _]))
+   :generator       (gen/stagger (* 2 interval) (gen/repeat {:type :info :f :replace-exited}))
+   :final-generator {:type :info :f :replace-exited :value :ending}})
+
 (def packages
   "Maps each fault name to a function that builds its nemesis package from the test options."
-  {:partition  (toggled :partition "#E9DCA0" cut! heal!)
-   :loss       (toggled :loss "#D1E8A0" lose-packets! lose-nothing!)
-   :delay      (toggled :delay "#A8E8D1" delay-packets! delay-nothing!)
-   :kill       (toggled :kill "#E9A4A0" kill-victims! (on-all-nodes db/start!))
-   :pause      (toggled :pause "#A0B1E9" pause-victims! (on-all-nodes db/resume!))
-   :clock      (toggled :clock "#E9C0A0" set-clocks! correct-clocks!)
-   :placement  (recurring :placement "#C0E0A0" 4 rearrange!)
-   :membership (toggled :membership "#A0D8E9" leave! return!)
-   :disk-full  (toggled :disk-full "#E9A0D8" fill-disks! free-disks!)
-   :wipe       (recurring :wipe "#C0A0E0" 1/2 (on-one-if-whole wipe!))
-   :corruption (recurring :corruption "#B8B8B8" 1/2 (on-one-if-whole corrupt!))})
+  {:partition    (toggled :partition "#E9DCA0" cut! heal!)
+   :loss         (toggled :loss "#D1E8A0" lose-packets! lose-nothing!)
+   :delay        (toggled :delay "#A8E8D1" delay-packets! delay-nothing!)
+   :kill         (toggled :kill "#E9A4A0" kill-victims! (on-all-nodes db/start!))
+   :pause        (toggled :pause "#A0B1E9" pause-victims! (on-all-nodes db/resume!))
+   :clock        (toggled :clock "#E9C0A0" set-clocks! correct-clocks!)
+   :placement    (recurring :placement "#C0E0A0" 4 rearrange!)
+   :membership   (toggled :membership "#A0D8E9" leave! return!)
+   :disk-full    (toggled :disk-full "#E9A0D8" fill-disks! free-disks!)
+   :wipe         (recurring :wipe "#C0A0E0" 1/2 (on-one-if-whole wipe!))
+   :corruption   (recurring :corruption "#B8B8B8" 1/2 (on-one-if-whole corrupt!))
+   :rollout      (recurring :rollout "#A0E9B1" 1/2 roll!)
+   :lost-machine (toggled :lost-machine "#E98080" lose-machines! instances/replace-exited!)})
 
 (def answering
   "The :f of the final nemesis operation, which waits a limited time until every shard responds."
@@ -366,8 +404,8 @@
 (defn package
   "Combines all faults that the options name into one package. After the last fault is repaired, all shards must respond
   within `seconds`."
-  [{:keys [faults] :as options} seconds]
-  (let [chosen (mapv #((packages %) options) faults)]
+  [{:keys [disposable faults] :as options} seconds]
+  (let [chosen (cond-> (mapv #((packages %) options) faults) disposable (conj (platform options)))]
     (nc/compose-packages (conj chosen
                                {:final-generator (keep :last-chance chosen)}
                                (await-shards seconds)))))

@@ -48,7 +48,8 @@
   [{:keys [nodes faults]}]
   {:client    (->LockClient nil nil)
    :checker   (reify checker/Checker
-                (check [_ _ history _] (anomalies/check-lock (some #{:partition :pause :kill} faults) history)))
+                (check [_ _ history _]
+                  (anomalies/check-lock (some #{:partition :pause :kill :lost-machine} faults) history)))
    :generator (->> (fn []
                      (let [mutex (rand/long (count nodes))]
                        (for [f [:acquire :write :release :write]] {:f f :value {:mutex mutex}})))

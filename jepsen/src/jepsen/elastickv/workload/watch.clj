@@ -84,6 +84,8 @@
 (defn workload
   [_]
   {:client          (->WatchClient nil nil (atom nil))
+   ; The loss of all disposable instances would invalidate the cursors.
+   :most-lost-machines 1
    :checker         (reify checker/Checker
                       (check [_ _ history _] (anomalies/check-watch history)))
    :generator       [(gen/each-thread {:f :watch})
