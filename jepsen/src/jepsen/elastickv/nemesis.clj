@@ -35,24 +35,34 @@
 
 (defn- toggled
   "Returns a nemesis package constructor for a fault that alternately starts and stops. `begin!` and `end!` receive the
-  test and return a description of their action. For the final stop, the test has :ending set to true."
+  test and return a description of their action. For the final stop, the test has :ending set to true. Other faults
+  can keep the fault from happening, for example by killing the node that it would pause. In that case, the fault runs
+  once more after all faults have been repaired."
   [fault color begin! end!]
   (let [start (keyword (str "start-" (name fault)))
-        stop  (keyword (str "stop-" (name fault)))]
+        stop  (keyword (str "stop-" (name fault)))
+        final {:type :info :f stop :value :ending}]
     (fn [{:keys [interval]}]
-      {:nemesis         (reify
-                          n/Reflection
-                          (fs [_] #{start stop})
-                          n/Nemesis
-                          (setup! [this _] this)
-                          (invoke! [_ test {:keys [f value] :as op}]
-                            (completion op fault (if (= f start)
-                                                   (begin! test)
-                                                   (end! (assoc test :ending (= :ending value))))))
-                          (teardown! [_ _]))
-       :generator       (gen/stagger interval (cycle [{:type :info :f start} {:type :info :f stop}]))
-       :final-generator {:type :info :f stop :value :ending}
-       :perf            #{{:name (name fault) :start #{start} :stop #{stop} :color color}}})))
+      (let [due (atom true)]
+        {:nemesis         (reify
+                            n/Reflection
+                            (fs [_] #{start stop})
+                            n/Nemesis
+                            (setup! [this _] this)
+                            (invoke! [_ test {:keys [f value] :as op}]
+                              (when (= :last-chance value)
+                                (reset! due false))
+                              (let [done (completion op fault (if (= f start)
+                                                                (begin! test)
+                                                                (end! (assoc test :ending (= :ending value)))))]
+                                (when (:injected done)
+                                  (reset! due false))
+                                done))
+                            (teardown! [_ _]))
+         :generator       (gen/stagger interval (cycle [{:type :info :f start} {:type :info :f stop}]))
+         :final-generator final
+         :last-chance     (fn [] (when @due [{:type :info :f start :value :last-chance} (gen/sleep interval) final]))
+         :perf            #{{:name (name fault) :start #{start} :stop #{stop} :color color}}}))))
 
 (defn- grudge
   "Returns a Jepsen grudge, which maps each node to the nodes whose packets it drops."
@@ -405,10 +415,12 @@
   "Combines all faults that the options name into one package. After the last fault is repaired, all shards must respond
   within `seconds`."
   [{:keys [disposable faults] :as options} seconds]
-  (let [chosen (cond-> (mapv #((packages %) options) faults) disposable (conj (platform options)))]
-    (nc/compose-packages (conj chosen
-                               {:final-generator (keep :last-chance chosen)}
-                               (await-shards seconds)))))
+  (let [; A drain can finish only after the other faults have been repaired.
+        chosen (mapv #((packages %) options) (sort-by #(= :membership %) faults))]
+    (nc/compose-packages (concat chosen
+                                 [{:final-generator (keep :last-chance chosen)}]
+                                 (when disposable [(platform options)])
+                                 [(await-shards seconds)]))))
 
 (def checker
   "Checks that every requested fault was injected, and that no nemesis operation crashed."
