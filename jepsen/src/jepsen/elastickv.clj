@@ -121,7 +121,8 @@
 (def ^:private options-of-one
   [["-w" "--workload NAME" "What the clients do"
     :default (:workload defaults) :parse-fn keyword :validate [workloads (cli/one-of workloads)]]
-   (into ["-f" "--faults NAMES" "What happens meanwhile, separated by commas; or all, or none" :default (:faults defaults)]
+   (into ["-f" "--faults NAMES" "What happens meanwhile, separated by commas; or all, or none"
+          :default (:faults defaults)]
          (names fault-names))])
 
 (def ^:private options-of-matrix

@@ -73,7 +73,9 @@
   [test node]
   (cond
     (:disposable test)                [:--meeting-place machines/meeting-place]
-    (some #{node} (member/left test)) [:--join (str/join "," (machines/cluster-addresses test (remove #{node} (:nodes test))))]
+    (some #{node} (member/left test)) [:--join (->> (remove #{node} (:nodes test))
+                                                    (machines/cluster-addresses test)
+                                                    (str/join ","))]
     :else                             [:--seeds (str/join "," (machines/cluster-addresses test (:nodes test)))]))
 
 (defn- instance-name

@@ -24,7 +24,8 @@
 (defn expand
   "Returns the options of one test, with the fault :all replaced by the supported faults."
   [{:keys [faults] :as options}]
-  (cond-> options (some #{:all} faults) (assoc :faults (vec (distinct (concat (remove #{:all} faults) (all-faults options)))))))
+  (cond-> options
+    (some #{:all} faults) (assoc :faults (vec (distinct (concat (remove #{:all} faults) (all-faults options)))))))
 
 (defn tests
   "Returns the options of each test of a matrix. By default, a workload runs with each fault alone, and with all."

@@ -47,7 +47,8 @@
     (when (= :jgroups-raft engine)
       (.replication builder (static "io.elastickv.jgroupsraft.JGroupsRaft" "members" nodes)))
     (if disposable
-      (.meetingPlace builder (static "io.elastickv.embedded.MeetingPlace" "directory" (.toPath (io/file machines/meeting-place))))
+      (.meetingPlace builder (static "io.elastickv.embedded.MeetingPlace" "directory"
+                                     (.toPath (io/file machines/meeting-place))))
       (.seeds builder ^Collection (machines/cluster-addresses test nodes)))))
 
 (defn- start!
