@@ -1,6 +1,7 @@
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchCursor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,17 +18,26 @@ final class Watchers {
 
     private final ElastickvNode node;
     private final Map<String, Subscription> subscriptions = new ConcurrentHashMap<>();
+    private volatile boolean stopping;
 
     Watchers(ElastickvNode node) {
         this.node = node;
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stopping = true));
     }
 
     /** Subscribes to the changes after a cursor, and returns the ID of the subscription. */
     String subscribe(String prefix, String cursor) {
         Subscription subscription = new Subscription();
-        node.watchPrefix(Bytes.utf8(prefix)).from(WatchCursor.of(cursor)).listen(subscription::add, subscription::fail);
         String id = UUID.randomUUID().toString();
         subscriptions.put(id, subscription);
+        node.watchPrefix(Bytes.utf8(prefix)).from(WatchCursor.of(cursor)).listen(subscription::add, failure -> {
+            if (stopping && failure instanceof UnavailableException) {
+                // Closing a node ends its subscriptions. The watcher continues from its cursor on the next instance.
+                subscriptions.remove(id);
+            } else {
+                subscription.fail(failure);
+            }
+        });
         return id;
     }
 
