@@ -122,13 +122,21 @@ final class Session implements Runnable {
     /** Acquires a mutex. Returns the fencing token, or nil if the wait elapsed. */
     private Object acquire(String mutex, Duration lease, Duration wait) throws InterruptedException {
         dropGrant();
-        grant = node.coordination().withLease(lease).mutex(mutex).tryAcquire(wait).orElse(null);
+        grant = node.coordination()
+                .withLease(lease)
+                .mutex(mutex)
+                .tryAcquire(wait)
+                .orElse(null);
         return grant == null ? "nil" : grant.fence().token();
     }
 
     /** Increments a counter with a read and a fenced write. Returns the new count, or nil if the fence is lost. */
     private Object increment(Bytes key) {
-        long next = 1 + node.store().get(key).map(found -> Long.parseLong(found.value().toUtf8())).orElse(0L);
+        long next = 1
+                + node.store()
+                        .get(key)
+                        .map(found -> Long.parseLong(found.value().toUtf8()))
+                        .orElse(0L);
         Batch batch = Batch.builder()
                 .require(grant.fence())
                 .put(key, Bytes.utf8(Long.toString(next)))
@@ -179,7 +187,8 @@ final class Session implements Runnable {
      * Returns the list that each step has found.
      */
     private List<String> transact(boolean declareKeys, String[] steps) {
-        List<String[]> parsed = Arrays.stream(steps).map(step -> step.split("=")).toList();
+        List<String[]> parsed =
+                Arrays.stream(steps).map(step -> step.split("=")).toList();
         Function<Transaction, List<String>> body = transaction -> {
             List<String> found = new ArrayList<>();
             for (String[] step : parsed) {
@@ -192,7 +201,8 @@ final class Session implements Runnable {
             }
             return found;
         };
-        List<Bytes> keys = parsed.stream().map(step -> Bytes.utf8(step[0])).distinct().toList();
+        List<Bytes> keys =
+                parsed.stream().map(step -> Bytes.utf8(step[0])).distinct().toList();
         return declareKeys ? node.store().transact(keys, body) : node.store().transact(body);
     }
 }

@@ -56,9 +56,10 @@ final class Watchers {
         synchronized void add(Change<Bytes, Bytes> change) {
             String put = change.kind() != Change.Kind.PUT
                     ? ""
-                    : " :key " + Session.quote(change.key().toUtf8()) + " :value " + change.value().toUtf8()
-                            + " :version " + change.version();
-            events.add("{:kind :" + change.kind() + " :cursor " + Session.quote(change.cursor().text()) + put + "}");
+                    : " :key " + Session.quote(change.key().toUtf8()) + " :value "
+                            + change.value().toUtf8() + " :version " + change.version();
+            events.add("{:kind :" + change.kind() + " :cursor "
+                    + Session.quote(change.cursor().text()) + put + "}");
             notifyAll();
         }
 
