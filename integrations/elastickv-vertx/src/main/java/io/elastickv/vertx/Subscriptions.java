@@ -252,7 +252,11 @@ final class Subscriptions {
             if (outdated) {
                 read();
             }
-            publish();
+            if (lookups.isEmpty()) {
+                sendUpdate(); // The next read must not delay this result, which the caller is about to confirm.
+            } else {
+                publish();
+            }
             afterwards.run();
         }
 
@@ -269,9 +273,12 @@ final class Subscriptions {
          * robin, and an empty update can strand the messages that wait for a lookup.
          */
         void publish() {
-            if (reading && published.isEmpty()) {
-                return;
+            if (!reading || !published.isEmpty()) {
+                sendUpdate();
             }
+        }
+
+        private void sendUpdate() {
             List<RegistrationInfo> current = consumers();
             if (!listener.wantsUpdatesFor(address) || (published.isEmpty() && listenerStartsWithLookup())) {
                 published = List.of();

@@ -286,6 +286,21 @@ final class ClusterManagerIT extends ServicesFixture {
         assertThat(known).hasValue(1);
     }
 
+    /** The watch and the request start two reads of the address, which overlap in some rounds. */
+    @Test
+    void aListenerWithoutLookupsKnowsEveryCompletedRegistration() {
+        var other = join(client);
+        var here = join(node);
+        for (int i = 0; i < 100; i++) {
+            AtomicInteger known = consumersKnownTo(other, "round" + i, () -> {});
+            var completion =
+                    here.vertx().eventBus().consumer("round" + i, message -> {}).completion();
+            assertThat(completion.map(done -> known.get()).await())
+                    .as("round %d", i)
+                    .isOne();
+        }
+    }
+
     @Test
     void aRegistrationAsksAgainUntilTheOtherInstanceConfirms() {
         var here = join(node);
