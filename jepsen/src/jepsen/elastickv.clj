@@ -57,13 +57,13 @@
 (defn elastickv-test
   "Returns the Jepsen test for the given options."
   [{:keys [nodes ssh-hosts workload faults time-limit] :as options}]
-  (let [{:keys [generator final-generator checker] :as chosen} ((workloads workload) options)
+  (let [{:keys [generator final-generator checker served?] :as chosen} ((workloads workload) options)
         package (nemesis/package options recovery-seconds)]
     (merge tests/noop-test
            options
            (if ssh-hosts (machines/on-hosts nodes) (machines/in-namespaces nodes))
            ; Adds the workload's client and any test keys that the workload's checker needs.
-           (dissoc chosen :generator :final-generator :checker)
+           (dissoc chosen :generator :final-generator :checker :served?)
            {:name      (str/join " " (concat [(name workload)] (map name faults) (matrix/variant options)))
             :db        (db/db)
             :member    (member/member)
@@ -82,7 +82,7 @@
                          ; Limit the final operations. If they cannot complete, the checkers report it.
                          (gen/clients (gen/time-limit recovery-seconds final-generator)))
             :checker   (checker/compose {:workload     checker
-                                         :availability (availability/checker recovery-seconds)
+                                         :availability (availability/checker recovery-seconds (or served? any?))
                                          :faults       nemesis/checker
                                          :stats        (checker/stats)
                                          :exceptions   (checker/unhandled-exceptions)

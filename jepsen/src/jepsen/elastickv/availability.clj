@@ -15,15 +15,16 @@
 (defn checker
   "Returns a checker that requires recovery within `seconds` after the last fault is repaired. Each node must complete
   an operation that started after the repair, and every shard must respond. Shards are checked separately, because a
-  lost shard affects only a few operations."
-  [seconds]
+  lost shard affects only a few operations. Only the operations that match `served?` count. A workload excludes the
+  operations that can succeed while the client's node is down or cut off."
+  [seconds served?]
   (reify checker/Checker
     (check [_ {:keys [nodes]} history _]
       (let [last-one #(last (filter % (h/remove h/client-op? history)))
             waited?  #(= nemesis/answering (:f %))
             shards   (:value (last-one waited?))
             repaired (or (:time (last-one (complement waited?))) 0)
-            oks      (h/oks (h/client-ops history))
+            oks      (h/filter served? (h/oks (h/client-ops history)))
             node     #(nth nodes (mod (:process %) (count nodes)))
             answered (->> oks
                           (filter #(< repaired (:time (h/invocation history %))))

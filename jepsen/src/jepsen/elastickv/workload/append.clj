@@ -97,5 +97,6 @@
 (defn workload
   [_]
   (with-final-reads {:client    (->AppendClient nil)
+                     :served?   #(= 1 (count (:value %))) ; Longer transactions bypass the client's node.
                      :checker   (:checker (append/test {:consistency-models [:strict-serializable]}))
                      :generator (gen/stagger 1/40 (gen/mix (map in-slot (range slots))))}))

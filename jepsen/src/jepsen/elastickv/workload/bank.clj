@@ -43,4 +43,5 @@
   [_]
   (-> (bank/test)
       (assoc :client (->BankClient nil))
+      (assoc :served? #(= :read (:f %))) ; Transfers bypass the client's node.
       (update :generator (partial gen/stagger 1/40))))

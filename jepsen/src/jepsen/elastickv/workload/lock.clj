@@ -47,6 +47,7 @@
   "Returns the lock workload. It has one mutex for each node, so that a fault usually hits a holder."
   [{:keys [nodes faults]}]
   {:client    (->LockClient nil nil)
+   :served?   #(not= :release (:f %)) ; A node that is cut off also completes a release.
    :checker   (reify checker/Checker
                 (check [_ _ history _]
                   (anomalies/check-lock (some #{:partition :pause :kill :lost-machine} faults) history)))

@@ -46,6 +46,7 @@
   [{:keys [nodes lease-reads]}]
   (let [threads (count nodes)]
     {:client    (->RegisterClient nil)
+     :served?   #(not= :cas (:f %)) ; Compare-and-set bypasses the client's node.
      :checker   (independent/checker
                   (checker/compose {:linearizable (checker/linearizable {:model (model/cas-register :absent)})
                                     :timeline     (timeline/html)}))

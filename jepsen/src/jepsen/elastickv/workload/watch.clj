@@ -84,6 +84,7 @@
 (defn workload
   [_]
   {:client          (->WatchClient nil nil (atom nil))
+   :served?         #(= :write (:f %)) ; A node that is cut off also answers a watcher's poll.
    ; The loss of all disposable instances would invalidate the cursors.
    :most-lost-machines 1
    :checker         (reify checker/Checker
