@@ -30,12 +30,18 @@
   (teardown! [_ _])
   (close! [_ _] (c/close! connection)))
 
+(def ^:private final-read
+  "Requires a successful final read, because Jepsen's checker accepts elements that were never read."
+  (reify checker/Checker
+    (check [_ _ history _]
+      {:valid? (if (some #(and (:final? %) (= :ok (:type %))) history) true :unknown)})))
+
 (defn workload
   [_]
   {:client          (->SetClient nil (atom 0))
-   :checker         (checker/set-full {:linearizable? true})
+   :checker         (checker/compose {:elements (checker/set-full {:linearizable? true}) :final-read final-read})
    :generator       (gen/any (->> (range)
                                   (map (fn [element] {:f :add :value element}))
                                   (gen/stagger 1/30))
                              (gen/stagger 1 (gen/repeat {:f :read})))
-   :final-generator (gen/each-thread (gen/until-ok (gen/repeat {:f :read})))})
+   :final-generator (gen/each-thread (gen/until-ok (gen/repeat {:f :read :final? true})))})
