@@ -66,8 +66,8 @@
       (::outcome (ex-data e))                           (::outcome (ex-data e))
       (instance? JedisConnectionException e)            [:info :connection-lost]
       (instance? JedisDataException e)                  (condp re-find message
-                                                          #"^(CLUSTERDOWN|TRYAGAIN) "  [:fail message]
-                                                          #"^ERR outcome unknown"      [:info message]
+                                                          #"^(CLUSTERDOWN|TRYAGAIN|OOM) " [:fail message]
+                                                          #"^ERR outcome unknown"         [:info message]
                                                           nil)
       (member/thrown? "InvalidRequestException" e)      nil
       (member/thrown? "NotAppliedException" e)          [:fail message]
