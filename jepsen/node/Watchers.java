@@ -1,14 +1,16 @@
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchCursor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The watch subscriptions of a node. A subscription outlives the client's connection, and keeps all its events, so a
@@ -16,13 +18,17 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class Watchers {
 
+    /**
+     * Delays the report that a subscription has ended. A node that closes or fails ends its subscriptions shortly
+     * before its process exits. That end is legal, and the watcher continues from its cursor in the next process.
+     */
+    private static final Executor UNLESS_EXITING = CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS);
+
     private final ElastickvNode node;
     private final Map<String, Subscription> subscriptions = new ConcurrentHashMap<>();
-    private volatile boolean stopping;
 
     Watchers(ElastickvNode node) {
         this.node = node;
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stopping = true));
     }
 
     /** Subscribes to the changes after a cursor, and returns the ID of the subscription. */
@@ -31,12 +37,8 @@ final class Watchers {
         String id = UUID.randomUUID().toString();
         subscriptions.put(id, subscription);
         node.watchPrefix(Bytes.utf8(prefix)).from(WatchCursor.of(cursor)).listen(subscription::add, failure -> {
-            if (stopping && failure instanceof UnavailableException) {
-                // Closing a node ends its subscriptions. The watcher continues from its cursor on the next instance.
-                subscriptions.remove(id);
-            } else {
-                subscription.fail(failure);
-            }
+            failure.printStackTrace();
+            UNLESS_EXITING.execute(subscription::end);
         });
         return id;
     }
@@ -63,8 +65,7 @@ final class Watchers {
             notifyAll();
         }
 
-        synchronized void fail(Throwable failure) {
-            failure.printStackTrace();
+        synchronized void end() {
             events.add("{:kind :ENDED}");
             notifyAll();
         }
