@@ -235,7 +235,7 @@
                   (injected [:move id replica other]))
       :transfer (let [leader (.. shard leader (orElse nil))]
                   (.transferLeadership admin id replica patience)
-                  (cond-> [:transfer id replica] (not= leader replica) injected)))))
+                  (cond-> [:transfer id replica] (and leader (not= leader replica)) injected)))))
 
 (def ^:private last-harm
   "The System/nanoTime at which a node was last killed in order to damage or delete its files."
@@ -275,14 +275,19 @@
   (disk/forget! node)
   (db/start! db test node))
 
+(defn- replica-holders
+  "Returns the nodes that have a replica. A node that has been drained, or has just returned, has no data to lose."
+  [test]
+  (vec (distinct (mapcat #(.replicas %) (.. (member/node test) cluster shards)))))
+
 (defn- on-one-if-whole
-  "Returns a function that calls f with the test and a random node, but only if the cluster can tolerate losing a node.
-  f returns a description of the harm, or nil if it did none."
+  "Returns a function that calls f with the test and a random node that has a replica, but only if the cluster can
+  tolerate losing a node. f returns a description of the harm, or nil if it did none."
   [f]
-  (fn [{:keys [nodes] :as test}]
+  (fn [test]
     (if-let [shards (not-empty (missing test))]
       [:too-few-replicas shards]
-      (let [harm (c/on-nodes test [(rand/nth nodes)] f)]
+      (let [harm (c/on-nodes test [(rand/nth (replica-holders test))] f)]
         (if (some some? (vals harm)) (injected harm) :nothing-to-damage)))))
 
 (defn- corrupt!
