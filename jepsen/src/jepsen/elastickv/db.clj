@@ -161,7 +161,8 @@
   (log-files [_ _ node] {(file node "log") "node.log"})
 
   db/Kill
-  (start! [_ test node] (start! test node))
+  ; Even a needless start would write to the log, and hide the node's "ready" line from await-start.
+  (start! [_ test node] (if (running? node) :already-running (start! test node)))
   (kill!  [_ test node] (if (kill! node (:kill-at test)) :killed :not-running))
 
   db/Pause

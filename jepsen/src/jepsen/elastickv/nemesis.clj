@@ -311,15 +311,17 @@
     (injected [full (attempt #(member/write-ballast! test 16))])))
 
 (defn- free-disks!
-  "Restores the disks and restarts the nodes whose disks were full. Returns the last log line of each of these nodes,
-  which shows why the node stopped."
+  "Restores the disks. A node that serves must continue without a restart. A node that has stopped, or has not finished
+  its start on the full disk, is restarted. Returns :continues or the last log line for each node whose disk was full."
   [{:keys [db] :as test}]
   (->> (c/on-nodes test (fn [_ node]
                           (when (disk/free! node)
-                            (let [words (node/last-words node)]
-                              (db/kill! db test node)
-                              (db/start! db test node)
-                              words))))
+                            (if (and (node/running? node) (= :serves (node/await-start node 1)))
+                              :continues
+                              (let [words (node/last-words node)]
+                                (db/kill! db test node)
+                                (db/start! db test node)
+                                words)))))
        (filter val)
        (into {})))
 
