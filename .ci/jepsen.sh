@@ -19,11 +19,11 @@ run_jepsen() {
         echo "jepsen: skipped, no newer JDK"
         return
     fi
-    if ! command -v lein >/dev/null || ! command -v gnuplot >/dev/null; then
+    if ! command -v lein >/dev/null || ! command -v gnuplot >/dev/null || ! command -v dot >/dev/null; then
         ((EUID == 0)) || sudo=(sudo)
         if ! timeout 300 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive \
-            apt-get install -y -q --no-install-recommends leiningen gnuplot-nox >/dev/null 2>&1; then
-            echo "jepsen: skipped, leiningen and gnuplot cannot be installed"
+            apt-get install -y -q --no-install-recommends leiningen gnuplot-nox graphviz >/dev/null 2>&1; then
+            echo "jepsen: skipped, leiningen, gnuplot and graphviz cannot be installed"
             return
         fi
     fi
