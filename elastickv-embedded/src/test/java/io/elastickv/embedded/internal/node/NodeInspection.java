@@ -139,6 +139,11 @@ public final class NodeInspection {
         return Objects.requireNonNull(shards(node).get(group)).group().status().firstIndex();
     }
 
+    /** Returns the last log index of the node's replica of the group. */
+    public static long lastIndex(ElastickvNode node, int group) {
+        return Objects.requireNonNull(shards(node).get(group)).group().status().lastIndex();
+    }
+
     private static boolean isMember(ShardHost host) {
         return host.group().status().committedConfiguration().members().contains(host.member());
     }

@@ -208,6 +208,22 @@ class CheckpointIT {
     }
 
     /**
+     * Writes until the members have discarded the current end of their only shard's log, and the entry after it. A
+     * number of checkpoints does not ensure that, because a leader keeps the log for a follower that has just stopped.
+     */
+    private static void fillUntilCompacted(
+            LocalCluster cluster, SplittableRandom random, Map<Bytes, Bytes> expected, int... members) {
+        long missedIndex = 1
+                + Arrays.stream(members)
+                        .mapToLong(i -> NodeInspection.lastIndex(cluster.node(i), 0))
+                        .max()
+                        .orElseThrow();
+        do {
+            fillUntilCheckpoints(cluster, random, expected, 1, members);
+        } while (Arrays.stream(members).anyMatch(i -> NodeInspection.firstIndex(cluster.node(i), 0) <= missedIndex));
+    }
+
+    /**
      * Writes until the member has truncated the log of its only shard, so that the shard cannot be recovered without a
      * checkpoint.
      */
@@ -271,7 +287,7 @@ class CheckpointIT {
             int away = (cluster.awaitLeaderOf(0) + 1) % 3;
             cluster.stop(away);
             int present = (away + 1) % 3;
-            fillUntilCheckpoints(cluster, random, expected, 4, present, (away + 2) % 3);
+            fillUntilCompacted(cluster, random, expected, present, (away + 2) % 3);
             long seed = System.nanoTime();
             try (CounterLoad load = new CounterLoad(() -> List.of(cluster.node(present)), seed, 4, 3, PATIENCE)) {
                 load.awaitProgress(50);
