@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 
 /**
@@ -38,7 +39,7 @@ final class ReleasedCluster {
     /** Writes data before and after splits and a merge, exports a backup, and halts as {@code kill -9} would. */
     public static void main(String[] args) throws Exception {
         Path directory = Path.of(args[0]);
-        List<ElastickvNode> nodes = start(directory);
+        List<ElastickvNode> nodes = start(directory, UnaryOperator.identity());
         ElastickvNode node = nodes.get(0);
         ClusterView cluster = node.cluster();
         cluster.setAutomation(Automation.OFF, PATIENCE);
@@ -72,10 +73,10 @@ final class ReleasedCluster {
     }
 
     /** Starts all nodes, using any data that is already in the directory. */
-    static List<ElastickvNode> start(Path directory) {
+    static List<ElastickvNode> start(Path directory, UnaryOperator<Elastickv> settings) {
         List<ElastickvNode> nodes = new ArrayList<>();
         for (int i = 1; i <= NODES; i++) {
-            nodes.add(builder(i, directory).start());
+            nodes.add(settings.apply(builder(i, directory)).start());
         }
         for (ElastickvNode node : nodes) {
             node.awaitReady(PATIENCE);

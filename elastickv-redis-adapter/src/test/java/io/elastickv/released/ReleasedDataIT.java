@@ -22,6 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Checks that the current code can open all data that release 0.0.1 wrote, although the processes that wrote the data
@@ -52,9 +54,10 @@ class ReleasedDataIT {
         }
     }
 
-    @Test
-    void aClusterOpensServesAndOpensAgain() {
-        List<ElastickvNode> nodes = ReleasedCluster.start(directory);
+    @ParameterizedTest
+    @EnumSource(names = {"HEAP", "OFF_HEAP"})
+    void aClusterOpensServesAndOpensAgain(StorageEngine storage) {
+        List<ElastickvNode> nodes = ReleasedCluster.start(directory, builder -> builder.storage(storage));
         try {
             for (ElastickvNode node : nodes) {
                 ReleasedCluster.check(node.store(), true);
@@ -71,7 +74,7 @@ class ReleasedDataIT {
             nodes.forEach(ElastickvNode::close);
         }
 
-        nodes = ReleasedCluster.start(directory);
+        nodes = ReleasedCluster.start(directory, builder -> builder.storage(storage));
         try {
             ReleasedCluster.check(nodes.get(2).store(), true);
             assertThat(nodes.get(2).store().get(Bytes.utf8("new"))).isPresent();

@@ -63,6 +63,7 @@ public abstract class ReleasedDataContract {
     private final int size;
     private final List<ElastickvNode> nodes = new ArrayList<>();
     private long clockOffsetMillis;
+    private boolean offHeap;
 
     @TempDir
     private Path directory;
@@ -100,7 +101,7 @@ public abstract class ReleasedDataContract {
     /** Changes the data after the last check, as an application would after the upgrade. */
     protected void keepUsing(ElastickvNode node, Properties notes) throws Exception {}
 
-    /** Returns the storage of the nodes. */
+    /** Returns the storage that wrote the data. Data of the heap storage is also opened off heap. */
     protected StorageEngine storage() {
         return StorageEngine.HEAP;
     }
@@ -226,12 +227,15 @@ public abstract class ReleasedDataContract {
 
     private void openTwice(String cluster, Source source) throws Exception {
         Properties notes = travelTo(cluster, Duration.ZERO);
+        // Each in-memory storage opens one of the two released clusters, and continues from the files of the other.
+        offHeap = source == Source.KILLED;
         ElastickvNode first = open(cluster);
         check(first, notes, source);
         awaitCurrentVersion(first);
         first.store().put(Bytes.utf8("after the upgrade"), Bytes.utf8("1"));
         stop();
 
+        offHeap = !offHeap;
         open(cluster);
         ElastickvNode last = nodes.get(size - 1);
         check(last, notes, source);
@@ -283,7 +287,7 @@ public abstract class ReleasedDataContract {
             nodes.add(builder("n" + i)
                     .address(host(i), 7801)
                     .shards(2)
-                    .storage(storage())
+                    .storage(offHeap && storage() == StorageEngine.HEAP ? StorageEngine.OFF_HEAP : storage())
                     .checkpoints(16 << 10, 1 << 20)
                     .segmentBytes(1 << 20)
                     .dataDirectory(cluster.resolve("n" + i))
