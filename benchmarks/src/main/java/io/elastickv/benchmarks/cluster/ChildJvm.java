@@ -30,6 +30,10 @@ public record ChildJvm(String name, Process process) implements AutoCloseable {
     /** The prefix that distinguishes answers from the output of the JVM and its agents. */
     private static final String ANSWER = "answer ";
 
+    /** With these flags, this build and earlier releases have the same default: off-heap storage without a limit. */
+    private static final List<String> OPEN_PACKAGES = List.of(
+            "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED");
+
     /** Answers the requests in a child. */
     public interface Handler {
         /** Returns the answer to the words of a request. The answer's string form must be one line. */
@@ -38,10 +42,8 @@ public record ChildJvm(String name, Process process) implements AutoCloseable {
 
     /** Returns the command that runs the main method of a class. */
     public static List<String> command(List<String> options, String classPath, Class<?> main, Object... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
-                "--add-opens=java.base/java.lang=ALL-UNNAMED"));
+        List<String> command = new ArrayList<>(OPEN_PACKAGES);
+        command.add(0, Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, main.getName()));
         Stream.of(arguments).map(Object::toString).forEach(command::add);
@@ -66,19 +68,27 @@ public record ChildJvm(String name, Process process) implements AutoCloseable {
      * @return the figures by name
      */
     public static Map<String, Double> measure(Class<?> main, long heapMegabytes, Object... arguments) {
-        return measure(CLASS_PATH, main, heapMegabytes, arguments);
+        List<String> command = command(fixedHeap(heapMegabytes), CLASS_PATH, main, arguments);
+        command.removeAll(OPEN_PACKAGES); // Applications run without the flags.
+        return figures(command, arguments);
     }
 
     /** Runs a measurement in a new JVM with the given class path. */
     public static Map<String, Double> measure(
             String classPath, Class<?> main, long heapMegabytes, Object... arguments) {
-        List<String> options = List.of(
+        return figures(command(fixedHeap(heapMegabytes), classPath, main, arguments), arguments);
+    }
+
+    private static List<String> fixedHeap(long heapMegabytes) {
+        return List.of(
                 "-Xms" + heapMegabytes + "m",
                 "-Xmx" + heapMegabytes + "m",
                 "-XX:+AlwaysPreTouch",
                 // CpuClock can exclude only the compiler threads that are still running.
                 "-XX:-UseDynamicNumberOfCompilerThreads");
-        List<String> command = command(options, classPath, main, arguments);
+    }
+
+    private static Map<String, Double> figures(List<String> command, Object[] arguments) {
         try (ChildJvm child = start("the measurement " + List.of(arguments), command, Redirect.INHERIT)) {
             Map<String, Double> figures = new LinkedHashMap<>();
             for (String figure : child.ask("measure").split("\t")) {
