@@ -4,7 +4,6 @@ import com.sun.management.OperatingSystemMXBean;
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.memory.ProcessMemory;
 import io.elastickv.embedded.internal.memory.StorageChoice;
-import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import java.lang.management.ManagementFactory;
@@ -33,7 +32,7 @@ record DefaultStorage(StorageEngine engine, StorageChoice choice) {
             JVM_BYTES,
             new ProcessMemory(Path.of("/")).usedBytes() - Runtime.getRuntime().totalMemory());
 
-    private static final Pattern DIRECT_LIMIT = Pattern.compile("-xx:maxdirectmemorysize=(\\d{1,15})([kmg]?)");
+    private static final Pattern DIRECT_LIMIT = Pattern.compile("-xx:maxdirectmemorysize=(\\d{1,15})([kmgt]?)");
 
     /**
      * Chooses the storage for this JVM.
@@ -51,20 +50,6 @@ record DefaultStorage(StorageEngine engine, StorageChoice choice) {
             LOG.debug("the off-heap storage engine could not be started", e);
             return heap(String.valueOf(e.getMessage()));
         }
-    }
-
-    /** Names the remedy if a start has failed because the heap was chosen by default and cannot hold the data. */
-    static IllegalStateException explain(IllegalStateException failure, NodeConfig config) {
-        StorageChoice choice = config.storage().choice();
-        if (!(failure.getCause() instanceof OutOfMemoryError)
-                || config.engine() != StorageKind.HEAP
-                || choice.equals(StorageChoice.CONFIGURED)) {
-            return failure;
-        }
-        return new IllegalStateException(
-                choice.after("node " + config.name() + " ran out of memory while it loaded its data into the heap."
-                        + " Set the storage to OFF_HEAP, or raise -Xmx"),
-                failure.getCause());
     }
 
     /** Up to release 0.5.0, these flags selected the off-heap engine, which could then use all of the memory. */
@@ -114,7 +99,7 @@ record DefaultStorage(StorageEngine engine, StorageChoice choice) {
         for (String option : options) {
             Matcher size = DIRECT_LIMIT.matcher(option.toLowerCase(Locale.ROOT));
             if (size.matches()) {
-                int shift = size.group(2).isEmpty() ? 0 : 10 * (1 + "kmg".indexOf(size.group(2)));
+                int shift = size.group(2).isEmpty() ? 0 : 10 * (1 + "kmgt".indexOf(size.group(2)));
                 bytes = Long.parseLong(size.group(1)) << shift;
             }
         }

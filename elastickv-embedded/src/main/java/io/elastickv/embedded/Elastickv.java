@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
@@ -1048,8 +1049,9 @@ public final class Elastickv {
         }
         try {
             return replication == null ? startBuiltIn(config) : replication.start(config);
-        } catch (IllegalStateException e) {
-            throw DefaultStorage.explain(e, config);
+        } catch (IllegalStateException | OutOfMemoryError e) {
+            NodeStores.explainHeapShortage(e, config);
+            throw e;
         }
     }
 

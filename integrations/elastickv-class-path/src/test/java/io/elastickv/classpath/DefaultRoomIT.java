@@ -1,15 +1,22 @@
 package io.elastickv.classpath;
 
+import static java.util.function.Function.identity;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.OrderedCodecs;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,14 +35,7 @@ class DefaultRoomIT {
         public static void main(String[] args) {
             Bytes value = Bytes.utf8("x".repeat(Integer.parseInt(args[1])));
             int entryBytes = value.length() + 150;
-            try (ElastickvNode node = Elastickv.builder()
-                    .name("n1")
-                    .port(0)
-                    .memoryLimit(Long.parseLong(args[0]) << 20)
-                    .durability(Durability.MEMORY)
-                    .requestTimeout(Duration.ofMinutes(1))
-                    .dataDirectory(Path.of("data"))
-                    .start()) {
+            try (ElastickvNode node = start(Long.parseLong(args[0]))) {
                 System.out.println("first entry: " + node.store().get(key(0, 0)).isPresent());
                 for (int tag = 0; tag < 2 * HEAP_MIB * 32; tag++) {
                     var batch = Batch.builder();
@@ -54,6 +54,48 @@ class DefaultRoomIT {
 
         private static Bytes key(int tag, int index) {
             return Bytes.utf8("{" + tag + "}" + index);
+        }
+    }
+
+    /** Declares an index that would fit on the empty heap, but not below the default limit beside the entries. */
+    static final class Indexer {
+        public static void main(String[] args) {
+            try (ElastickvNode node = start(AMPLE_MEMORY_MIB)) {
+                var texts = node.map("texts", Codecs.int64(), Codecs.utf8());
+                for (long key = 0; key < 17_000; key += 100) {
+                    texts.putAll(LongStream.range(key, key + 100)
+                            .boxed()
+                            .collect(toMap(identity(), number -> number + "x".repeat(2_000))));
+                }
+                var index = texts.index("start", OrderedCodecs.string(), Indexer::term);
+                assertThatThrownBy(() -> index.startingWith("1").count()).hasMessageContaining("does not fit");
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> !node.statistics().memory().orElseThrow().full());
+                texts.put(-1L, "x".repeat(2_000));
+            }
+        }
+
+        private static String term(String text) {
+            return text.substring(0, 1_000);
+        }
+    }
+
+    private static ElastickvNode start(long memoryMib) {
+        return Elastickv.builder()
+                .name("n1")
+                .port(0)
+                .memoryLimit(memoryMib << 20)
+                .durability(Durability.MEMORY)
+                .requestTimeout(Duration.ofMinutes(1))
+                .dataDirectory(Path.of("data"))
+                .start();
+    }
+
+    @Test
+    void anOversizedIndexDoesNotStopTheWrites(@TempDir Path directory) throws Exception {
+        try (ChildJvm indexer = ChildJvm.start(directory, "-Xmx" + HEAP_MIB + "m", Indexer.class.getName())) {
+            assertThat(indexer.process().waitFor()).as(indexer.output()).isZero();
+            assertThat(indexer.output()).contains("values off heap in Chronicle Map");
         }
     }
 
@@ -77,6 +119,17 @@ class DefaultRoomIT {
         try (ChildJvm restarted = ChildJvm.start(directory, "-Xmx32m", Filler.class.getName(), "64", "16000")) {
             assertThat(restarted.process().waitFor()).as(restarted.output()).isNotZero();
             assertThat(restarted.output()).contains("Set the storage to OFF_HEAP", "has only 64 MiB");
+        }
+    }
+
+    @Test
+    void theModulesThatTheManualListsSufficeForTheOffHeapStorage(@TempDir Path directory) throws Exception {
+        String modules = "java.compiler,java.logging,java.management,java.naming,java.xml,jdk.unsupported";
+
+        try (ChildJvm filler = ChildJvm.start(
+                directory, "-Xmx96m", "--limit-modules=" + modules, Filler.class.getName(), "2048", "16000")) {
+            assertThat(filler.process().waitFor()).as(filler.output()).isZero();
+            assertThat(filler.output()).contains("values off heap in Chronicle Map", "accepted batches");
         }
     }
 

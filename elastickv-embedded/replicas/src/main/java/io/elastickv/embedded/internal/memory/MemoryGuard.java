@@ -22,42 +22,27 @@ import org.slf4j.LoggerFactory;
  * Decides whether a node has room for more data.
  *
  * <p>What the guard measures depends on the storage. With heap storage, the guard compares the stored bytes with the
- * room that the {@link HeapBudget} leaves beside the application. With off-heap storage, the guard measures the memory
- * of the whole process, because the operating system kills a process that uses too much. By default, however, off-heap
- * data has a {@linkplain #limitedLikeHeap fixed limit}. Only one thread may call {@link #poll}.
+ * room that the {@link HeapBudget} leaves beside the application. Off-heap data has a {@linkplain #limitedLikeHeap
+ * fixed limit} by default, and is otherwise limited by a {@link ProcessGuard}. Data on disk is limited by a
+ * {@link DiskGuard}. Only one thread may call {@link #poll}.
  */
 public final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
 
     /**
-     * The fraction of the process's memory limit at which the node is full. The remaining memory is reserved for
-     * requests in flight, and for writes that arrive before all nodes have learned that this node is full.
-     */
-    private static final double HIGH = 0.85;
-
-    private static final double CRITICAL = 0.95;
-
-    /**
-     * The fraction of the memory limit below which the stored data is negligible. If the process is nearly full
-     * although the store holds less than this fraction, something else is using the memory. Rejecting writes would then
-     * not help.
-     */
-    private static final double NEGLIGIBLE = 0.05;
-
-    /**
      * A full node accepts writes again when its stored data has fallen below this fraction of the limit that the data
      * had reached.
      */
-    private static final double RESUME_BELOW = 0.9;
+    static final double RESUME_BELOW = 0.9;
 
     /**
      * Eviction keeps the stored data below this fraction of the node's capacity. The fraction is below
      * {@link #RESUME_BELOW}, so eviction also makes a full node accept writes again.
      */
-    private static final double EVICT_ABOVE = 0.85;
+    static final double EVICT_ABOVE = 0.85;
 
     /** One round of eviction releases this fraction of the capacity. Several nodes may evict from a shard at once. */
-    private static final double EVICTION_STEP = 0.01;
+    static final double EVICTION_STEP = 0.01;
 
     /** The maximum amount of stored data on the heap. Off-heap storage keeps only indexes and counters there. */
     private static final long HEAP_BYTES = HeapBudget.maxDataBytes(HeapBudget.HEAP_BYTES);
@@ -71,7 +56,7 @@ public final class MemoryGuard {
     private final String node;
     private final long limitBytes;
     private final LongSupplier storedBytes;
-    private final @Nullable LongSupplier processBytes;
+    private final @Nullable ProcessGuard process;
     private final long heapBytes;
     private final LongSupplier storedOnHeap;
 
@@ -81,17 +66,11 @@ public final class MemoryGuard {
     /** Set before the guard is published if the entries are on disk. The other fields then describe only the heap. */
     private @Nullable DiskGuard disk;
 
-    /** Set before the guard is published. If true, {@link #processBytes} measures only the data. */
-    private boolean likeHeap;
-
     /**
-     * The amount of data that was stored when the process came near its memory limit.
-     *
-     * <p>A full node normally accepts writes again once it stores clearly less data than {@code ceilingBytes}. For
-     * example, a node that became full with 10 GB of data has room again below 9 GB. The check uses the amount of data
-     * instead of the size of the process, because the process may not shrink when data is deleted.
+     * Set before the guard is published if off-heap data has a fixed limit. Such data can take more memory than its
+     * size suggests, for example with fragmentation or huge pages.
      */
-    private long ceilingBytes = Long.MAX_VALUE;
+    private @Nullable ProcessGuard backstop;
 
     private volatile boolean full;
 
@@ -136,7 +115,7 @@ public final class MemoryGuard {
         this.node = node;
         this.limitBytes = limitBytes;
         this.storedBytes = storedBytes;
-        this.processBytes = processBytes;
+        this.process = processBytes == null ? null : new ProcessGuard(limitBytes, processBytes);
     }
 
     /**
@@ -161,30 +140,34 @@ public final class MemoryGuard {
     /**
      * Returns a guard for off-heap storage that accepts a little more data than the heap storage would. The data counts
      * with its size on the heap, so that a later start can still load the data into the heap.
+     *
+     * @param chosenBytes the memory that the process may use, or null to use the operating system's limit
      */
-    public static MemoryGuard limitedLikeHeap(String node) {
+    public static MemoryGuard limitedLikeHeap(String node, @Nullable Long chosenBytes) {
+        ProcessMemory process = new ProcessMemory(Path.of("/"));
+        long limit = Math.min(process.limitBytes(), chosenBytes == null ? ProcessMemory.UNLIMITED : chosenBytes);
         MemoryGuard guard = limitedLikeHeap(
                 node,
                 (long) (BEYOND_HEAP * HEAP_BYTES),
-                () -> StoredBytes.OFF_HEAP.total() + StoredBytes.SAVED_OFF_HEAP.total() + StoredBytes.HEAP.total());
+                () -> StoredBytes.OFF_HEAP.total() + StoredBytes.SAVED_OFF_HEAP.total() + StoredBytes.HEAP.total(),
+                ProcessGuard.backstop(limit, process::usedBytes));
         guard.budget = HeapBudget.JVM;
         return guard;
     }
 
-    static MemoryGuard limitedLikeHeap(String node, long maxBytes, LongSupplier storedBytes) {
-        MemoryGuard guard = new MemoryGuard(node, (long) Math.ceil(maxBytes / HIGH), storedBytes, storedBytes);
-        guard.likeHeap = true;
+    static MemoryGuard limitedLikeHeap(String node, long maxBytes, LongSupplier storedBytes, ProcessGuard backstop) {
+        MemoryGuard guard = new MemoryGuard(node, maxBytes, storedBytes, null);
+        guard.backstop = backstop;
         return guard;
     }
 
-    /** Returns the amount of memory at which the off-heap storage is full. */
-    private long highBytes() {
-        return (long) (HIGH * limitBytes);
+    private boolean isOffHeap() {
+        return process != null || backstop != null;
     }
 
     /** Returns the most data that the heap may hold, however little the application uses. */
     private long maxHeapBytes() {
-        return processBytes == null ? limitBytes : heapBytes;
+        return isOffHeap() ? heapBytes : limitBytes;
     }
 
     /** Returns the data that the heap may hold now. */
@@ -192,9 +175,14 @@ public final class MemoryGuard {
         return budget == null ? maxHeapBytes() : Math.min(maxHeapBytes(), budget.dataLimitBytes());
     }
 
+    /** Returns the limit for the stored data of a node that has no {@link ProcessGuard}. */
+    private long dataLimit() {
+        return backstop != null ? Math.min(limitBytes, capacityBytes) : heapLimit();
+    }
+
     /** Returns a future that completes when {@link #room} reliably says whether a replica fits. Never fails. */
     public CompletableFuture<?> whenRoomIsKnown(DataSize replica) {
-        return budget == null || likeHeap
+        return budget == null || backstop != null
                 ? CompletableFuture.completedFuture(true)
                 : budget.whenKnownToFit(room().heapBytes(replica));
     }
@@ -212,18 +200,12 @@ public final class MemoryGuard {
         if (disk != null) {
             return "values on disk, with " + heap;
         }
-        if (processBytes == null) {
+        if (!isOffHeap()) {
             return "values on the heap, using up to " + (limitBytes >> 20) + " MiB of " + heap
                     + " as far as the application leaves room";
         }
-        String offHeap = "values off heap in Chronicle Map, in addition to " + heap;
-        if (likeHeap) {
-            return offHeap + ", using up to " + (highBytes() >> 20) + " MiB";
-        }
-        return limitBytes == ProcessMemory.UNLIMITED
-                ? offHeap + ", with no known memory limit"
-                : offHeap + ", until the process uses " + (highBytes() >> 20) + " of its " + (limitBytes >> 20)
-                        + " MiB";
+        return "values off heap in Chronicle Map, in addition to " + heap + ", "
+                + (process == null ? "using up to " + (limitBytes >> 20) + " MiB" : process.describe());
     }
 
     /**
@@ -237,13 +219,9 @@ public final class MemoryGuard {
 
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
     public long headroomBytes() {
-        MemoryRoom room = room(0);
-        // Deleting entries frees space for new entries, but may not shrink the process. A process that has once been
-        // nearly full can therefore look full although it has room. For such a process, ceilingBytes holds the amount
-        // of data that was stored when it was nearly full. The free space is ceilingBytes minus the data stored now.
-        long inProcess =
-                ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
-        return Math.min(inProcess, room.heap().freeBytes());
+        return process == null
+                ? room(0).heap().freeBytes()
+                : Math.min(process.headroomBytes(storedBytes.getAsLong()), heapLimit() - storedOnHeap.getAsLong());
     }
 
     /** Sets how much of the stored data is watch history that can be dropped. Call it on the polling thread. */
@@ -275,13 +253,10 @@ public final class MemoryGuard {
             return disk.usage(node, full);
         }
         long stored = Math.max(0, storedBytes.getAsLong());
-        if (processBytes == null) {
-            return new MemoryInfo(node, false, stored, stored, OptionalLong.of(heapLimit()), full);
-        }
-        OptionalLong limit =
-                limitBytes == ProcessMemory.UNLIMITED ? OptionalLong.empty() : OptionalLong.of(highBytes());
-        // The memory of the process is reported as 0 if the operating system does not reveal it.
-        return new MemoryInfo(node, true, stored, Math.max(stored, processBytes.getAsLong()), limit, full);
+        return process == null
+                ? new MemoryInfo(node, isOffHeap(), stored, stored, OptionalLong.of(dataLimit()), full)
+                : new MemoryInfo(
+                        node, true, stored, Math.max(stored, process.usedBytes()), process.fullAtBytes(), full);
     }
 
     public boolean isFull() {
@@ -294,10 +269,18 @@ public final class MemoryGuard {
         return full ? 1 : (double) usage.usedBytes() / usage.limitBytes().orElse(Long.MAX_VALUE);
     }
 
-    /** Returns the used fraction of the heap that stored data and indexes may occupy. Any thread may call this. */
+    /**
+     * Returns the used fraction of the heap that stored data and indexes may occupy. A fixed off-heap limit includes
+     * the indexes, so the fraction of that limit counts if it is higher. Any thread may call this.
+     */
     public double usedHeapFraction() {
-        double used = (double) StoredBytes.INDEX_BUILDS.total()
-                + (processBytes == null ? storedBytes.getAsLong() - droppableBytes : storedOnHeap.getAsLong());
+        double builds = (double) StoredBytes.INDEX_BUILDS.total();
+        double all = builds + (double) (storedBytes.getAsLong() - droppableBytes);
+        double ofHeap = fractionOfHeap(isOffHeap() ? builds + (double) storedOnHeap.getAsLong() : all);
+        return backstop == null ? ofHeap : Math.max(ofHeap, all / limitBytes);
+    }
+
+    private double fractionOfHeap(double used) {
         double fraction = used / heapLimit();
         if (budget == null || fraction <= 1) {
             return fraction;
@@ -316,30 +299,18 @@ public final class MemoryGuard {
      * Returns how much more data the node can take.
      *
      * <p>{@code historyBytes} is the size of the watch history, which is a record of recent changes that the node can
-     * drop. With heap storage, these bytes count as free. With off-heap storage, they count as used, because dropping
-     * the history may not shrink the process.
+     * drop. These bytes count as free, unless the size of the process is the limit. Dropping the history may not shrink
+     * the process.
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
+        if (process == null) {
+            // A fixed off-heap limit is also reported as heap, because the entries count with their size on the heap.
+            long limit = dataLimit();
+            return new MemoryRoom(false, new Pool(limit - stored + historyBytes, limit), Pool.UNLIMITED);
+        }
         long heapLimit = heapLimit();
-        if (processBytes == null) {
-            return new MemoryRoom(false, new Pool(heapLimit - stored + historyBytes, heapLimit), Pool.UNLIMITED);
-        }
-        if (likeHeap) {
-            // The room is reported as heap, so that other nodes estimate a replica's size in the same way.
-            return new MemoryRoom(false, new Pool(highBytes() - stored + historyBytes, highBytes()), Pool.UNLIMITED);
-        }
-        Pool heap = new Pool(heapLimit - storedOnHeap.getAsLong(), heapLimit);
-        long used = processBytes.getAsLong();
-        if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
-            return new MemoryRoom(true, heap, Pool.UNLIMITED);
-        }
-        long high = highBytes();
-        // The application itself may use so much memory that no room is left for the store. Even then, let the store
-        // hold data up to 5 % of the memory limit (NEGLIGIBLE). This allowance ends when the whole process reaches 95 %
-        // of the limit (CRITICAL).
-        long forSmallStore = (long) Math.min(NEGLIGIBLE * limitBytes - stored, CRITICAL * limitBytes - used);
-        return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
+        return new MemoryRoom(true, new Pool(heapLimit - storedOnHeap.getAsLong(), heapLimit), process.room(stored));
     }
 
     /**
@@ -358,10 +329,10 @@ public final class MemoryGuard {
         }
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
-        if (likeHeap) {
-            capacityBytes = highBytes();
+        if (backstop != null) {
+            capacityBytes = Math.min(limitBytes, backstop.estimateCapacity(stored, capacityBytes));
         } else {
-            capacityBytes = processBytes == null ? heapLimit() : estimateCapacity(stored, processBytes);
+            capacityBytes = process == null ? heapLimit() : process.estimateCapacity(stored, capacityBytes);
         }
         reached = reached != null ? reached : diskShortage;
         if ((reached != null) == full) {
@@ -384,8 +355,7 @@ public final class MemoryGuard {
     public boolean hasMuchData() {
         return disk != null
                 || full
-                || storedBytes.getAsLong()
-                        > (processBytes == null ? (double) heapLimit() : NEGLIGIBLE * limitBytes) / 2;
+                || storedBytes.getAsLong() > (process == null ? (double) dataLimit() : process.negligibleBytes()) / 2;
     }
 
     /** Returns how much data the next round of eviction should delete, or 0. Any thread may call this. */
@@ -395,34 +365,16 @@ public final class MemoryGuard {
         return stored - droppableBytes > EVICT_ABOVE * capacity ? Math.max(1, (long) (EVICTION_STEP * capacity)) : 0;
     }
 
-    /**
-     * Estimates the capacity for off-heap data. Evicting entries may not shrink the process, and then lowers the sum of
-     * the stored and the free memory. If the estimate followed that sum, eviction would never end. The estimate
-     * therefore falls only while nothing is evicted, or if the node is full.
-     */
-    private long estimateCapacity(long stored, LongSupplier process) {
-        long used = stored < NEGLIGIBLE * limitBytes ? 0 : process.getAsLong();
-        if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
-            return Long.MAX_VALUE;
-        } else if (used >= CRITICAL * limitBytes) {
-            return (long) ((1 - EVICTION_STEP) * Math.min(capacityBytes, ceilingBytes));
-        } else if (ceilingBytes != Long.MAX_VALUE) {
-            return Math.min(capacityBytes, ceilingBytes);
-        }
-        long current = stored + highBytes() - used;
-        return stored < RESUME_BELOW * EVICT_ABOVE * capacityBytes ? current : Math.max(capacityBytes, current);
-    }
-
     /** Describes the limit that the node has reached and how to make room. Returns null if the node has room. */
     private @Nullable String reachedLimit(long stored) {
         long heapLimit = heapLimit();
         if (budget != null
                 && heapLimit < maxHeapBytes()
-                && reaches(processBytes == null ? stored : storedOnHeap.getAsLong(), heapLimit)) {
+                && reaches(isOffHeap() ? storedOnHeap.getAsLong() : stored, heapLimit)) {
             return "The application uses " + (budget.applicationBytes() >> 20) + " MiB of the heap of "
                     + (HeapBudget.HEAP_BYTES >> 20) + " MiB, which leaves " + (heapLimit >> 20)
                     + " MiB for entries and indexes on the heap. Delete data, add nodes, "
-                    + (processBytes == null && disk == null ? "use off-heap storage, " : "")
+                    + (!isOffHeap() && disk == null ? "use off-heap storage, " : "")
                     + "or raise -Xmx. If soft references hold that heap, set -D" + HeapBudget.IGNORE_APPLICATION
                     + "=true.";
         }
@@ -435,22 +387,22 @@ public final class MemoryGuard {
                             + " raise -Xmx and memoryLimit."
                     : disk.poll(full);
         }
-        if (processBytes == null) {
+        if (!isOffHeap()) {
             return reaches(stored, limitBytes)
                     ? "The entries have reached the " + (limitBytes >> 20) + " MiB of the heap that data may use."
                             + " Delete data, add nodes, use off-heap storage, or raise "
                             + (limitBytes < heapBytes ? "memoryLimit." : "-Xmx.")
                     : null;
         }
-        if (likeHeap && reaches(stored, highBytes())) {
-            return "The entries have reached the default limit of " + (highBytes() >> 20) + " MiB, which follows from"
+        if (backstop != null && reaches(stored, limitBytes)) {
+            return "The entries have reached the default limit of " + (limitBytes >> 20) + " MiB, which follows from"
                     + " the size of the heap. Delete data, add nodes, or set the storage to OFF_HEAP, with which the"
                     + " data may use all free memory.";
         }
-        if (!likeHeap && fillsProcess(stored, processBytes)) {
-            return "The process uses " + (processBytes.getAsLong() >> 20) + " MiB of its memory limit of "
-                    + (limitBytes >> 20) + " MiB. Delete data, add nodes, or raise memoryLimit or the limit of the"
-                    + " container.";
+        ProcessGuard memory = backstop != null ? backstop : process;
+        String inProcess = memory == null ? null : memory.poll(stored, limit -> reaches(stored, limit));
+        if (inProcess != null) {
+            return inProcess;
         }
         return reaches(storedOnHeap.getAsLong(), heapBytes)
                 ? "The entries are stored off heap, but indexes, per-map counters and other data that stays on the"
@@ -458,19 +410,6 @@ public final class MemoryGuard {
                         + (heapBytes >> 20) + " MiB of the heap that data may use. Use fewer maps, add nodes, or"
                         + " raise -Xmx."
                 : null;
-    }
-
-    private boolean fillsProcess(long stored, LongSupplier process) {
-        long used = stored < NEGLIGIBLE * limitBytes ? 0 : process.getAsLong();
-        if (used == 0) {
-            return false;
-        }
-        if (used < HIGH * limitBytes) {
-            ceilingBytes = Long.MAX_VALUE;
-        } else if (ceilingBytes == Long.MAX_VALUE) {
-            ceilingBytes = stored;
-        }
-        return used >= CRITICAL * limitBytes || reaches(stored, ceilingBytes);
     }
 
     private boolean reaches(long stored, long most) {

@@ -29,7 +29,7 @@ final class MemoryGuardTest {
 
     @Test
     void theDefaultLimitForOffHeapDataWorksLikeTheLimitOfTheHeap() {
-        MemoryGuard limited = MemoryGuard.limitedLikeHeap("n", 1_000, () -> stored);
+        MemoryGuard limited = withFixedLimit();
         LongPredicate isFull = bytes -> {
             stored = bytes;
             limited.poll();
@@ -49,6 +49,41 @@ final class MemoryGuardTest {
         assertThat(limited.usage().limitBytes()).hasValue(1_000);
         assertThat(isFull.test(900)).isTrue();
         assertThat(isFull.test(899)).isFalse();
+    }
+
+    private MemoryGuard withFixedLimit() {
+        return MemoryGuard.limitedLikeHeap("n", 1_000, () -> stored, ProcessGuard.backstop(4_000, () -> used));
+    }
+
+    @Test
+    void anIndexMustFitBelowTheDefaultLimitBesideTheEntries() {
+        stored = 1_200;
+
+        assertThat(withFixedLimit().usedHeapFraction()).isGreaterThanOrEqualTo(1.2);
+    }
+
+    @Test
+    void theDefaultLimitFallsIfTheProcessRunsOutOfMemory() {
+        MemoryGuard limited = withFixedLimit();
+        stored = 500;
+        used = 3_200;
+        limited.poll();
+        assertThat(limited.usage().limitBytes()).hasValue(1_000);
+
+        used = 3_750;
+        limited.poll();
+        assertThat(limited.isFull()).isFalse();
+        assertThat(limited.usage().limitBytes()).hasValue(550);
+        assertThat(limited.bytesToEvict()).isPositive();
+
+        used = 3_800;
+        assertThat(warningOf(limited)).contains("The process uses", "memoryLimit");
+        assertThat(limited.isFull()).isTrue();
+
+        used = 2_000;
+        limited.poll();
+        assertThat(limited.isFull()).isFalse();
+        assertThat(limited.usage().limitBytes()).hasValue(1_000);
     }
 
     @Test

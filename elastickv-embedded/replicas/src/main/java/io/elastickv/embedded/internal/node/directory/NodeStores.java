@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -92,10 +93,24 @@ public final class NodeStores implements AutoCloseable {
         }
     }
 
+    /** Throws an exception that names the remedy if a start has failed because the heap cannot hold the data. */
+    public static void explainHeapShortage(Throwable failure, NodeConfig config) {
+        Throwable cause = failure instanceof OutOfMemoryError ? failure : failure.getCause();
+        if (cause instanceof OutOfMemoryError
+                && !String.valueOf(cause.getMessage()).matches(".*(native thread|direct buffer|Metaspace).*")
+                && config.engine() == StorageKind.HEAP
+                && !config.storesOnDisk()
+                && config.storage().dataDirectory() != null) {
+            String advice = "node " + config.name() + " ran out of memory while it loaded its data into the heap."
+                    + " Set the storage to OFF_HEAP, or raise -Xmx";
+            throw new IllegalStateException(config.storage().choice().after(advice), cause);
+        }
+    }
+
     /** Returns a guard that detects when the node's storage is full. */
     public static MemoryGuard guard(NodeConfig config) {
         return config.storage().choice().limitedLikeHeap()
-                ? MemoryGuard.limitedLikeHeap(config.name())
+                ? MemoryGuard.limitedLikeHeap(config.name(), config.storage().memoryLimit())
                 : guard(config, config.storage().memoryLimit());
     }
 
