@@ -658,6 +658,11 @@
                     <version>3.11.0</version>
                     <configuration>
                         <java>
+                            <includes>
+                                <include>src/main/java/**/*.java</include>
+                                <include>src/test/java/**/*.java</include>
+                                <include>jepsen/node/*.java</include>
+                            </includes>
                             <palantirJavaFormat>
                                 <version>${palantir-java-format.version}</version>
                                 <formatJavadoc>true</formatJavadoc>
@@ -792,6 +797,15 @@
                         <phase>${spotless.phase}</phase>
                     </execution>
                 </executions>
+            </plugin>
+            <!-- The overview links to several modules, so only the Javadoc of all modules has it. -->
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-javadoc-plugin</artifactId>
+                <inherited>false</inherited>
+                <configuration>
+                    <overview>${project.basedir}/docs/reference/javadoc-overview.html</overview>
+                </configuration>
             </plugin>
         </plugins>
     </build>

@@ -10,6 +10,8 @@ build_demo() {
 # missing, the test is skipped. The build fails only if the test runs and fails.
 run_jepsen() {
     local home repository sudo=()
+    # Maven does not compile the nodes' application, so this step must not be skipped with the test.
+    (cd jepsen && build_demo && ./build-node "$LOGS/jepsen-node.jar")
     home=$(find_newer_jdk)
     if ! namespaces_work; then
         echo "jepsen: skipped, no network namespaces"
