@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -1047,9 +1048,13 @@ public final class Elastickv {
         if (directory != null) {
             DisposableHint.warning(config.name(), directory).ifPresent(LOG::warn);
         }
+        // Data that has filled the heap may still be reachable, so the advice needs memory of its own.
+        @SuppressWarnings("UnnecessaryAsync") // The holder keeps the array reachable until it is cleared.
+        AtomicReference<byte @Nullable []> reserve = new AtomicReference<>(new byte[1_000_000]);
         try {
             return replication == null ? startBuiltIn(config) : replication.start(config);
         } catch (IllegalStateException | OutOfMemoryError e) {
+            reserve.set(null);
             NodeStores.explainHeapShortage(e, config);
             throw e;
         }

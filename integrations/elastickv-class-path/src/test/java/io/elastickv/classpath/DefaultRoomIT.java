@@ -84,6 +84,7 @@ class DefaultRoomIT {
         return Elastickv.builder()
                 .name("n1")
                 .port(0)
+                .shards(Integer.getInteger("shards", 8))
                 .memoryLimit(memoryMib << 20)
                 .durability(Durability.MEMORY)
                 .requestTimeout(Duration.ofMinutes(1))
@@ -113,8 +114,12 @@ class DefaultRoomIT {
     }
 
     @Test
-    void aStartWhoseDataDoesNotFitOnTheHeapAdvisesTheOffHeapStorage(@TempDir Path directory) throws Exception {
-        fill(directory, AMPLE_MEMORY_MIB, 16_000);
+    void aStartWhoseCheckpointDoesNotFitOnTheHeapAdvisesTheOffHeapStorage(@TempDir Path directory) throws Exception {
+        // With one shard, a single checkpoint exceeds the smaller heap.
+        try (ChildJvm filler =
+                ChildJvm.start(directory, "-Xmx192m", "-Dshards=1", Filler.class.getName(), "2048", "16000")) {
+            assertThat(filler.process().waitFor()).as(filler.output()).isZero();
+        }
 
         try (ChildJvm restarted = ChildJvm.start(directory, "-Xmx32m", Filler.class.getName(), "64", "16000")) {
             assertThat(restarted.process().waitFor()).as(restarted.output()).isNotZero();
