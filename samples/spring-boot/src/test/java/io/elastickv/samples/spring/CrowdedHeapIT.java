@@ -2,6 +2,7 @@ package io.elastickv.samples.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.embedded.FreePorts;
@@ -133,13 +134,25 @@ class CrowdedHeapIT {
     private String awaitAnswer(int instance, String request) {
         return await(request + " on instance " + (instance + 1))
                 .atMost(Duration.ofMinutes(5))
-                .failFast("An instance has exited.", () -> !processes.stream().allMatch(Process::isAlive))
+                .failFast(this::assertAllAlive)
                 .until(
                         () -> Files.readAllLines(logOf(instance)).stream()
                                 .filter(line -> line.startsWith("done " + request))
                                 .findFirst(),
                         Optional::isPresent)
                 .orElseThrow();
+    }
+
+    private void assertAllAlive() throws IOException {
+        for (int i = 0; i < processes.size(); i++) {
+            if (!processes.get(i).isAlive()) {
+                List<String> log = Files.readAllLines(logOf(i));
+                List<String> lastLines = log.subList(Math.max(0, log.size() - 3), log.size());
+                fail(
+                        "Instance %d has exited with %d after %s",
+                        i + 1, processes.get(i).exitValue(), lastLines);
+            }
+        }
     }
 
     private void start(int i, String storage, String collector) throws IOException {

@@ -17,6 +17,12 @@ final class SoftHeap {
     /** The pause after a clearing has been given up, which costs little. */
     private static final long RETRY_NANOS = 1_000_000_000L;
 
+    /**
+     * After a clearing that has freed nothing, the application must grow by this many margins. The node's own load
+     * appears as a smaller growth, and a clearing under that load keeps the heap full for seconds.
+     */
+    private static final int MARGINS_IF_NOTHING_WAS_SOFT = 4;
+
     private final Collector collector;
     private final LongSupplier nanos;
     private final long marginBytes;
@@ -25,6 +31,9 @@ final class SoftHeap {
     private boolean hasJustEnded;
     private long beganNanos;
     private long allowedNanos;
+
+    /** The growth of the application that justifies another clearing. */
+    private long growthBytes;
 
     // The figures of the latest clearing.
     private long dataBytes;
@@ -36,6 +45,7 @@ final class SoftHeap {
         this.collector = collector;
         this.nanos = nanos;
         this.marginBytes = marginBytes;
+        this.growthBytes = marginBytes;
         this.allowedNanos = nanos.getAsLong();
     }
 
@@ -55,6 +65,7 @@ final class SoftHeap {
             dataBytes = dataNowBytes;
             strongBytes = applicationBytes;
             freedBytes = beforeBytes - applicationBytes > marginBytes ? beforeBytes - applicationBytes : 0;
+            growthBytes = freedBytes > 0 ? marginBytes : MARGINS_IF_NOTHING_WAS_SOFT * marginBytes;
         }
         strongBytes = Math.min(strongBytes, applicationBytes + marginBytes);
         // The application may have replaced its soft objects by others, so the data can take their room only in steps.
@@ -75,7 +86,7 @@ final class SoftHeap {
         if (hasJustEnded) {
             allowedNanos = now + Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - beganNanos));
         }
-        if (presumedStrongBytes - strongBytes <= marginBytes || now - allowedNanos < 0) {
+        if (presumedStrongBytes - strongBytes <= growthBytes || now - allowedNanos < 0) {
             return false;
         }
         beganNanos = now;

@@ -138,6 +138,36 @@ class HeapBudgetTest {
     }
 
     @Test
+    void aLoadOnAFullNodeDoesNotRepeatAClearingThatFreedNothing() {
+        application = 450 * MIB;
+        fill();
+        passSeconds(600);
+
+        application += 60 * MIB;
+        collector.run(true);
+        passSeconds(600);
+
+        assertThat(collector.clearings).isOne();
+    }
+
+    @Test
+    void aLargeCacheOfSoftReferencesThatBeginsAfterTheFirstClearingGivesWay() {
+        application = 450 * MIB;
+        fill();
+        passSeconds(600);
+        long limit = budget.dataLimitBytes();
+
+        data -= 200 * MIB;
+        tick();
+        soft = 200 * MIB;
+        collector.run(true);
+        passSeconds(2);
+
+        assertThat(collector.clearings).isEqualTo(2);
+        assertThat(budget.dataLimitBytes()).isEqualTo(limit);
+    }
+
+    @Test
     void largeWritesWaitForTheClearingForAtMostASecond() {
         collector.clearing = new CompletableFuture<>();
         application = 450 * MIB;
