@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterView;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedQueue;
@@ -25,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -242,6 +246,36 @@ final class DiskFullIT {
 
             Files.delete(disk(0).resolve("filler"));
             awaitRoom(cluster.store(0));
+        }
+    }
+
+    @Test
+    void aNodeLearnsOfAMemberThatJoinedWhileItsFilesCouldNotBeWritten() throws IOException {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .nodes(3)
+                .shards(1)
+                .drivesPlacement()
+                .directory(directory)
+                .startAndAwaitReady()) {
+            ClusterView view = cluster.node(2).cluster();
+            List<ClusterEvent> events = new CopyOnWriteArrayList<>();
+            view.subscribe(events::add);
+            // Unlike a full disk, this obstacle works at once, and despite the room that the node keeps for itself.
+            Path obstacle = Files.createDirectories(disk(2).resolve("layout.tmp/obstacle"));
+
+            cluster.startJoining("n4").awaitReady(PATIENCE);
+            cluster.node(0).admin().setAutomation(Automation.OFF, PATIENCE);
+            await().atMost(PATIENCE).until(() -> view.automation() == Automation.OFF);
+            assertThat(disk(2).resolve("layout")).content().doesNotContain("n4");
+            Files.delete(obstacle);
+            Files.delete(obstacle.getParent());
+
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                assertThat(disk(2).resolve("layout")).content().contains("n4");
+                assertThat(events)
+                        .filteredOn(ClusterEvent.MemberAdded.class::isInstance)
+                        .hasSize(1);
+            });
         }
     }
 

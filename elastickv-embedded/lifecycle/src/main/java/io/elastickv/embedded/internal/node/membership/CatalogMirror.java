@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -34,7 +35,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class CatalogMirror {
 
-    /** Receives catalog changes. Calls are never concurrent. */
+    /**
+     * Receives catalog changes. Calls are never concurrent. If a listener cannot write a file, all listeners receive
+     * the change again, merged with any later changes.
+     */
     public interface Listener {
         void changed(CatalogState before, CatalogState after);
     }
@@ -57,6 +61,8 @@ public final class CatalogMirror {
     private final Set<String> asking = ConcurrentHashMap.newKeySet();
     private volatile CatalogState state = CatalogState.EMPTY;
     private volatile CatalogState followed = CatalogState.EMPTY;
+
+    /** The state from which the next notification starts. Only the executor of the listeners uses this field. */
     private CatalogState notified = CatalogState.EMPTY;
 
     /**
@@ -124,19 +130,22 @@ public final class CatalogMirror {
         return true;
     }
 
-    private void notifyListeners() {
-        CatalogState before;
-        CatalogState after;
-        synchronized (this) {
-            before = notified;
-            after = state;
-            notified = after;
-        }
+    /**
+     * Tells the listeners of the changes that they have not processed. To repeat a notification that has failed on a
+     * full disk, call this method periodically on the executor of the listeners.
+     */
+    public void notifyListeners() {
+        CatalogState before = notified;
+        CatalogState after = state;
         if (after.revision() > before.revision()) {
+            notified = after;
             try {
                 for (Listener listener : listeners) {
                     listener.changed(before, after);
                 }
+            } catch (UncheckedIOException e) {
+                notified = before;
+                throw e;
             } finally {
                 followed = after;
             }

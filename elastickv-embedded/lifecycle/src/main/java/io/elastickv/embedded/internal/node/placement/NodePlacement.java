@@ -204,6 +204,7 @@ public final class NodePlacement implements AutoCloseable {
         threads.everyUnlessIdle(REPORT_MILLIS, reports::report);
         threads.everyUnlessIdle(NEW_REPLICAS_MILLIS, () -> reports.reportIfNew(shards.keySet()));
         threads.every(SAVE_MILLIS, this::save);
+        threads.everyUnlessIdle(FOLLOW_MILLIS, catalog::notifyListeners);
         if (directory != null && context.config().deployment().disposable()) {
             threads.every(FOLLOW_MILLIS, this::confirmMembership);
         }

@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.Slowdown;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,6 +24,9 @@ public final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
 
     private final ScheduledExecutorService control;
+    /** On a full disk, a periodic task fails each time that it runs. */
+    private final OncePerInterval fileErrors = new OncePerInterval(Duration.ofMinutes(1));
+
     private final Environment environment;
     private final ExecutorService readers;
     private final ExecutorService callbackPool;
@@ -242,7 +247,7 @@ public final class NodeThreads implements AutoCloseable {
         });
     }
 
-    private static Runnable guarded(Runnable task) {
+    private Runnable guarded(Runnable task) {
         return () -> {
             try {
                 task.run();
@@ -251,8 +256,10 @@ public final class NodeThreads implements AutoCloseable {
             } catch (UncheckedIOException e) {
                 if (e.getCause() instanceof ClosedByInterruptException) {
                     LOG.debug("the node is closing, a file was not written", e);
-                } else {
+                } else if (fileErrors.tryAcquire(environment.nanoTime())) {
                     LOG.error("a task failed on {}", Thread.currentThread().getName(), e);
+                } else {
+                    LOG.debug("a task failed on {}", Thread.currentThread().getName(), e);
                 }
             } catch (RuntimeException | Error e) {
                 // An uncaught exception would silently cancel a periodic task.
