@@ -54,6 +54,17 @@
    :interval 5
    :jvm-opts "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"})
 
+(def ^:private no-exceptions
+  "Checks that no operation has ended with an unexpected exception. Jepsen's own checker only lists them."
+  (reify checker/Checker
+    (check [_ test history options]
+      (let [result (checker/check (checker/unhandled-exceptions) test history options)]
+        (assoc result :valid? (empty? (:exceptions result)))))))
+
+(def ^:private crash-pattern
+  "Matches the lines of a node's log that no fault excuses."
+  #"Exception in thread|A fatal error has been detected|java\.lang\.(\w+Error|NullPointerException|ClassCastException)")
+
 (defn elastickv-test
   "Returns the Jepsen test for the given options."
   [{:keys [nodes ssh-hosts workload faults time-limit] :as options}]
@@ -85,7 +96,8 @@
                                          :availability (availability/checker recovery-seconds (or served? any?))
                                          :faults       nemesis/checker
                                          :stats        (checker/stats)
-                                         :exceptions   (checker/unhandled-exceptions)
+                                         :exceptions   no-exceptions
+                                         :logs         (checker/log-file-pattern crash-pattern "node.log")
                                          :perf         (checker/perf {:nemeses (:perf package)})})})))
 
 (defn- names
