@@ -23,6 +23,9 @@ final class SoftHeap {
      */
     private static final int MARGINS_IF_NOTHING_WAS_SOFT = 4;
 
+    /** After this time, one margin is enough again, because the application may have begun a small cache. */
+    private static final long NOTHING_IS_SOFT_NANOS = 5 * PAUSE_NANOS;
+
     private final Collector collector;
     private final LongSupplier nanos;
     private final long marginBytes;
@@ -31,9 +34,7 @@ final class SoftHeap {
     private boolean hasJustEnded;
     private long beganNanos;
     private long allowedNanos;
-
-    /** The growth of the application that justifies another clearing. */
-    private long growthBytes;
+    private long nothingIsSoftUntilNanos;
 
     // The figures of the latest clearing.
     private long dataBytes;
@@ -45,8 +46,8 @@ final class SoftHeap {
         this.collector = collector;
         this.nanos = nanos;
         this.marginBytes = marginBytes;
-        this.growthBytes = marginBytes;
         this.allowedNanos = nanos.getAsLong();
+        this.nothingIsSoftUntilNanos = allowedNanos;
     }
 
     /** Returns whether a clearing is in progress, during which the heap cannot be measured. */
@@ -65,7 +66,7 @@ final class SoftHeap {
             dataBytes = dataNowBytes;
             strongBytes = applicationBytes;
             freedBytes = beforeBytes - applicationBytes > marginBytes ? beforeBytes - applicationBytes : 0;
-            growthBytes = freedBytes > 0 ? marginBytes : MARGINS_IF_NOTHING_WAS_SOFT * marginBytes;
+            nothingIsSoftUntilNanos = nanos.getAsLong() + (freedBytes > 0 ? 0 : NOTHING_IS_SOFT_NANOS);
         }
         strongBytes = Math.min(strongBytes, applicationBytes + marginBytes);
         // The application may have replaced its soft objects by others, so the data can take their room only in steps.
@@ -86,7 +87,8 @@ final class SoftHeap {
         if (hasJustEnded) {
             allowedNanos = now + Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - beganNanos));
         }
-        if (presumedStrongBytes - strongBytes <= growthBytes || now - allowedNanos < 0) {
+        int margins = now - nothingIsSoftUntilNanos < 0 ? MARGINS_IF_NOTHING_WAS_SOFT : 1;
+        if (presumedStrongBytes - strongBytes <= margins * marginBytes || now - allowedNanos < 0) {
             return false;
         }
         beganNanos = now;

@@ -141,11 +141,11 @@ class HeapBudgetTest {
     void aLoadOnAFullNodeDoesNotRepeatAClearingThatFreedNothing() {
         application = 450 * MIB;
         fill();
-        passSeconds(600);
+        passSeconds(90);
 
         application += 60 * MIB;
         collector.run(true);
-        passSeconds(600);
+        passSeconds(90);
 
         assertThat(collector.clearings).isOne();
     }
@@ -154,7 +154,7 @@ class HeapBudgetTest {
     void aLargeCacheOfSoftReferencesThatBeginsAfterTheFirstClearingGivesWay() {
         application = 450 * MIB;
         fill();
-        passSeconds(600);
+        passSeconds(90);
         long limit = budget.dataLimitBytes();
 
         data -= 200 * MIB;
@@ -164,6 +164,24 @@ class HeapBudgetTest {
         passSeconds(2);
 
         assertThat(collector.clearings).isEqualTo(2);
+        assertThat(budget.dataLimitBytes()).isEqualTo(limit);
+    }
+
+    @Test
+    void aSmallCacheOfSoftReferencesGivesWayLater() {
+        application = 780 * MIB;
+        collector.run(true);
+        tick();
+        fill();
+        passSeconds(90);
+        long limit = budget.dataLimitBytes();
+
+        data = 40 * MIB;
+        tick();
+        soft = 100 * MIB;
+        collector.run(true);
+        passSeconds(300);
+
         assertThat(budget.dataLimitBytes()).isEqualTo(limit);
     }
 
