@@ -204,9 +204,14 @@ public final class LocalReplicas {
      *   <li>This node will never apply the split, because its replica of the parent shard has installed a snapshot from
      *       after the split.
      * </ul>
+     *
+     * <p>A replica that was added after the split does not wait for the split, and nothing would start it later.
      */
     private boolean isYetToBegin(int shard) {
-        return register.origin(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
+        return register.origin(shard).isSplitOff()
+                && register.isFirstMember(shard)
+                && register.isUnwritten(shard)
+                && !factory.hasCheckpoint(shard);
     }
 
     private synchronized void createChild(int shard) {

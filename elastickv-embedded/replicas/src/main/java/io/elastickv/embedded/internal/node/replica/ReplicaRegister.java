@@ -214,15 +214,23 @@ final class ReplicaRegister {
      */
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
-        String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
         // Choose the Raft configuration with which the replica starts. If a split created the shard, the shard's
         // initial data is not in its own log, but comes from the shard that was split. A replica that never received
         // that data must not start as a voter, or it could be elected leader without the data. Such a replica starts
         // with a configuration that has no members.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
-        boolean initial = begun && origin.members().contains(member);
-        return new ShardFactory.Request(origin, member, initial ? origin.members() : Configuration.EMPTY, handed);
+        Configuration initial = begun && isFirstMember(shard) ? origin.members() : Configuration.EMPTY;
+        return new ShardFactory.Request(origin, member(shard), initial, handed);
+    }
+
+    /** Returns whether the local replica is one of the members with which its shard started. */
+    boolean isFirstMember(int shard) {
+        return origin(shard).members().contains(member(shard));
+    }
+
+    private String member(int shard) {
+        return MemberId.of(self, Objects.requireNonNull(key(shard)).text());
     }
 
     /** Returns whether the replica has never written to the log, and so cannot have voted or acknowledged an entry. */

@@ -314,6 +314,19 @@ final class LocalReplicasTest {
         assertThat(hosts).doesNotContainKey(CHILD);
     }
 
+    /** The node crashed after a leader had the replica created, and before the leader's first message. */
+    @Test
+    void anEmptyReplicaThatWasAddedAfterTheSplitIsOpened() {
+        SplitOrigin origin =
+                new SplitOrigin(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId())
+                .with(origin, ReplicaKey.added(directory.nodeId(), 4)));
+
+        recovered = replicas.recover(layout, true);
+
+        assertThat(recovered).extracting(ShardHost::groupId).contains(CHILD);
+    }
+
     /** A leader requested the replica but failed before it could add the replica to the group. */
     @Test
     void aReplicaThatIsNeverAddedIsRemovedAndMayBeCreatedAgain() {
