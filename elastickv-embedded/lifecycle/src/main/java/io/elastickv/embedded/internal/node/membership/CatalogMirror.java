@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
 public final class CatalogMirror {
 
     /**
-     * Receives catalog changes. Calls are never concurrent. If a listener cannot write a file, all listeners receive
-     * the change again, merged with any later changes.
+     * Receives catalog changes. Calls are never concurrent. A listener that cannot write a file receives the change
+     * again, merged with any later changes.
      */
     public interface Listener {
         void changed(CatalogState before, CatalogState after);
@@ -48,6 +48,29 @@ public final class CatalogMirror {
         void since(String node, byte[] revision, RpcCallback callback);
     }
 
+    /** A listener, and the state from which its next notification starts. */
+    private static final class Subscription {
+        final Listener listener;
+        CatalogState notified = CatalogState.EMPTY;
+
+        Subscription(Listener listener) {
+            this.listener = listener;
+        }
+
+        void notifyOf(CatalogState after) {
+            CatalogState before = notified;
+            if (after.revision() > before.revision()) {
+                notified = after;
+                try {
+                    listener.changed(before, after);
+                } catch (UncheckedIOException e) {
+                    notified = before;
+                    throw e;
+                }
+            }
+        }
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(CatalogMirror.class);
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
     private static final int REMEMBERED = 64;
@@ -56,14 +79,11 @@ public final class CatalogMirror {
     private final String self;
     private final Questions questions;
     private final Executor notifying;
-    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+    private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
     private final Deque<CatalogState> former = new ArrayDeque<>();
     private final Set<String> asking = ConcurrentHashMap.newKeySet();
     private volatile CatalogState state = CatalogState.EMPTY;
     private volatile CatalogState followed = CatalogState.EMPTY;
-
-    /** The state from which the next notification starts. Only the executor of the listeners uses this field. */
-    private CatalogState notified = CatalogState.EMPTY;
 
     /**
      * Creates an empty copy and registers its RPC handler.
@@ -92,13 +112,8 @@ public final class CatalogMirror {
 
     /** Adds a listener. The listener is notified of the current state asynchronously, unless the copy is empty. */
     public void onChange(Listener listener) {
-        listeners.add(listener);
-        notifying.execute(() -> {
-            CatalogState known = state;
-            if (known.revision() > 0) {
-                listener.changed(CatalogState.EMPTY, known);
-            }
-        });
+        subscriptions.add(new Subscription(listener));
+        notifying.execute(this::notifyListeners);
     }
 
     /** Returns the newest known state. */
@@ -135,20 +150,11 @@ public final class CatalogMirror {
      * full disk, call this method periodically on the executor of the listeners.
      */
     public void notifyListeners() {
-        CatalogState before = notified;
         CatalogState after = state;
-        if (after.revision() > before.revision()) {
-            notified = after;
-            try {
-                for (Listener listener : listeners) {
-                    listener.changed(before, after);
-                }
-            } catch (UncheckedIOException e) {
-                notified = before;
-                throw e;
-            } finally {
-                followed = after;
-            }
+        try {
+            subscriptions.forEach(subscription -> subscription.notifyOf(after));
+        } finally {
+            followed = after;
         }
     }
 

@@ -4,6 +4,7 @@ import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -33,6 +34,7 @@ import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.Rpc;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +67,7 @@ public final class Membership implements Greeting.Members {
      */
     private static final long SETTLE_NANOS = 1_500_000_000L;
 
+    private final OncePerInterval creationWarnings = new OncePerInterval(Duration.ofSeconds(10));
     private final String self;
     private final Environment environment;
     private final boolean disposable;
@@ -346,11 +349,13 @@ public final class Membership implements Greeting.Members {
                     e.getMessage());
             return new Made(false, String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "node {} could not create a replica of {}; the group's leader will retry",
-                    self,
-                    GroupName.of(request.shard()),
-                    e);
+            if (creationWarnings.tryAcquire(environment.nanoTime())) {
+                LOG.warn(
+                        "node {} could not create a replica of {}; the group's leader will retry",
+                        self,
+                        GroupName.of(request.shard()),
+                        e);
+            }
             return new Made(false, String.valueOf(e.getMessage()));
         }
     }

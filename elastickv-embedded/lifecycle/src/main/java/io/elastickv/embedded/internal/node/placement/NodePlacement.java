@@ -275,8 +275,11 @@ public final class NodePlacement implements AutoCloseable {
         return upgrade.hasStartingVersion();
     }
 
-    /** Saves this node's copy of the catalog to disk. */
+    /** Saves this node's copy of the catalog to disk, and the cluster version if a full disk has prevented that. */
     public void save() {
+        if (directory != null && catalog.followed().revision() > 0) {
+            directory.requireVersion(catalog.followed().settings().version());
+        }
         follower.save(catalog.state());
     }
 

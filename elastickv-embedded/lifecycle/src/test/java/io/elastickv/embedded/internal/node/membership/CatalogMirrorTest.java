@@ -1,12 +1,16 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class CatalogMirrorTest {
@@ -47,6 +51,25 @@ class CatalogMirrorTest {
         runAll();
         assertThat(told).containsExactly("followed 0");
         assertThat(mirror.followed().revision()).isEqualTo(1);
+    }
+
+    @Test
+    void theFirstCallOfALateListenerIsRepeatedAfterAFullDisk() {
+        mirror.adopt(FIRST);
+        runAll();
+        AtomicBoolean full = new AtomicBoolean(true);
+        mirror.onChange((before, after) -> {
+            if (full.get()) {
+                throw new UncheckedIOException(new IOException("No space left on device"));
+            }
+            told.add(before.revision() + " to " + after.revision());
+        });
+        assertThatThrownBy(this::runAll).isInstanceOf(UncheckedIOException.class);
+
+        full.set(false);
+        mirror.notifyListeners();
+
+        assertThat(told).containsExactly("0 to 1");
     }
 
     @Test

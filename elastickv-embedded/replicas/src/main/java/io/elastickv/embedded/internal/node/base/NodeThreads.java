@@ -24,9 +24,6 @@ public final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
 
     private final ScheduledExecutorService control;
-    /** On a full disk, a periodic task fails each time that it runs. */
-    private final OncePerInterval fileErrors = new OncePerInterval(Duration.ofMinutes(1));
-
     private final Environment environment;
     private final ExecutorService readers;
     private final ExecutorService callbackPool;
@@ -248,6 +245,8 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     private Runnable guarded(Runnable task) {
+        // On a full disk, a periodic task fails each time that it runs.
+        OncePerInterval fileErrors = new OncePerInterval(Duration.ofMinutes(1));
         return () -> {
             try {
                 task.run();

@@ -390,7 +390,8 @@ public abstract class DataDirectory implements AutoCloseable {
         try {
             CheckedText.replace(files, directory, file, text);
         } catch (IOException e) {
-            throw new UncheckedIOException("file " + directory.resolve(file) + ": cannot be written", e);
+            String advice = FileErrors.advice(e).map(step -> ". " + step).orElse("");
+            throw new UncheckedIOException("file " + directory.resolve(file) + ": cannot be written" + advice, e);
         }
     }
 

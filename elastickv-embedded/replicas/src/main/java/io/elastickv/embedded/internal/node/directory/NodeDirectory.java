@@ -327,11 +327,7 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
                 replicasFormat = HeldReplicas.NEWEST_VERSION;
             }
         } catch (UncheckedIOException e) {
-            LOG.debug(
-                    "dataDirectory = {}: could not record the cluster"
-                            + " version; retrying at the next catalog change",
-                    directory,
-                    e);
+            LOG.debug("dataDirectory = {}: could not record the cluster version; retrying later", directory, e);
         }
     }
 }
