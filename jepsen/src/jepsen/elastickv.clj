@@ -5,7 +5,8 @@
                     [cli :as cli]
                     [generator :as gen]
                     [tests :as tests]]
-            [jepsen.elastickv [availability :as availability]
+            [jepsen.elastickv [anomalies :as anomalies]
+                              [availability :as availability]
                               [check :as check]
                               [db :as db]
                               [machines :as machines]
@@ -61,9 +62,17 @@
       (let [result (checker/check (checker/unhandled-exceptions) test history options)]
         (assoc result :valid? (empty? (:exceptions result)))))))
 
-(def ^:private crash-pattern
-  "Matches the lines of a node's log that no fault excuses."
-  #"Exception in thread|A fatal error has been detected|java\.lang\.(\w+Error|NullPointerException|ClassCastException)")
+(def ^:private progress
+  (reify checker/Checker
+    (check [_ _ history _] (anomalies/check-progress history))))
+
+(defn- crash-pattern
+  "Returns a pattern for the lines of a node's log that the test's faults do not excuse."
+  [{:keys [disposable faults]}]
+  (str "Exception in thread|A fatal error has been detected"
+       "|java\\.lang\\.(\\w+Error|NullPointerException|ClassCastException)"
+       (when-not (or disposable (some #{:corruption :disk-full :membership :wipe} faults))
+         "|^stopped: |a task failed on")))
 
 (defn elastickv-test
   "Returns the Jepsen test for the given options."
@@ -97,7 +106,9 @@
                                          :faults       nemesis/checker
                                          :stats        (checker/stats)
                                          :exceptions   no-exceptions
-                                         :logs         (checker/log-file-pattern crash-pattern "node.log")
+                                         :logs         (checker/log-file-pattern (crash-pattern options) "node.log")
+                                         :progress     progress
+                                         :readiness    availability/readiness
                                          :perf         (checker/perf {:nemeses (:perf package)})})})))
 
 (defn- names

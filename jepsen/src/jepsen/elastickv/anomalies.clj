@@ -54,6 +54,31 @@
                           :crashed        (for [op ops :when (:exception op)] (select-keys op [:f :time :error]))})
            :injected injected)))
 
+(defn- write?
+  "Returns whether a call stores data. A transaction counts only with several steps, because a single step is a plain
+  Redis command."
+  [{:keys [f value]}]
+  (if (= :txn f)
+    (and (next value) (some #(= :append (first %)) value))
+    (#{:add :cas :enqueue :increment :put :transfer :write} f)))
+
+(defn check-progress
+  "Checks that writes succeed after the last repair. A history is inconclusive if no write succeeded between the first
+  fault and the time limit, because a cluster that does nothing shows no anomaly."
+  [history]
+  (let [writes   (filter #(and (= :ok (:type %)) (write? %)) (calls history))
+        nemesis  (filter #(and (= :nemesis (:process %)) (not= :await-shards (:f %))) history)
+        faults   (->> nemesis
+                      (take-while #(not (#{:ending :last-chance} (:value %))))
+                      (drop-while (complement :injected))
+                      (map :time))
+        repaired (:time (last nemesis) -1)
+        during   (when (next faults) (count (filter #(< (first faults) (:began %) (:time %) (last faults)) writes)))
+        after    (count (filter #(< repaired (:began %)) writes))]
+    (assoc (verdict (not= 0 during) {:no-write-after (when (zero? after) [repaired])})
+           :writes-during-faults during
+           :writes-after-repair  after)))
+
 (defn- mutex-anomalies
   "Returns the anomalies in the calls of one mutex."
   [calls]
@@ -71,7 +96,7 @@
 
 (defn- lost-leases
   "Counts the grants of one mutex that passed to another holder without a timely release. A grant is :expired if its
-  node reported the loss, and :orphaned if its node stopped answering."
+  node reported the loss, and :orphaned if its node stopped answering before the release."
   [calls]
   (let [token (comp :token :value)
         final (reduce max 0 (map token (matching calls #{:ok} #{:acquire})))]
@@ -79,7 +104,7 @@
       (for [[held calls] (group-by token calls)
             :when        (and held (< held final))
             :let         [[holding [release]] (split-with #(not= :release (:f %)) calls)
-                          errors              (set (map :error (cons release holding)))
+                          errors              (set (map :error holding))
                           loss                (cond (or (errors :fence-lost) (false? (:held? (:value release)))) :expired
                                                     (errors :connection-lost)                                    :orphaned)]
             :when        loss]

@@ -2,6 +2,7 @@
   "Checks that the cluster serves requests again after the last fault, and measures the longest outage."
   (:require [jepsen [checker :as checker]
                     [history :as h]
+                    [store :as store]
                     [util :as util]]
             [jepsen.elastickv.nemesis :as nemesis]))
 
@@ -35,3 +36,15 @@
          :longest-pause      (longest-pause (sort (map :time oks)))
          :shards             shards
          :served-after-repair after}))))
+
+(defn ready?
+  "Returns whether a node's log shows that the node has become ready since its last start."
+  [log]
+  (= "ready " (last (re-seq #"(?m)^ready |Jepsen starting" log))))
+
+(def readiness
+  "Checks that every node is ready at the end. A node that still lacks a replica can already serve requests."
+  (reify checker/Checker
+    (check [_ {:keys [nodes] :as test} _ _]
+      (let [unready (remove #(ready? (slurp (store/path test % "node.log"))) nodes)]
+        {:valid? (empty? unready) :unready unready}))))

@@ -58,6 +58,7 @@
       :unknown [released]
       :unknown [released refused]
       :unknown [released silent]
+      :unknown [^{:error :connection-lost} [:info :release {:token 1}]]
       true     [refused]
       true     [silent]
       true     [[:ok :release {:token 1 :held? false}]])))
@@ -70,6 +71,25 @@
       :unknown [(append :ok 1 1) [:ok :txn [[:r 1 [1]]]]]
       :unknown [(append :ok 1 1) (append :ok 2 1) (final 1 [1])]
       #{:lost} [(append :ok 1 1) (append :ok 1 2) (final 1 [1])])))
+
+(deftest writes-must-succeed-during-and-after-the-faults
+  (let [call     (fn [type f value] [{:process 0 :type :invoke :f f :value value} {:process 0 :type type :f f :value value}])
+        nemesis  (fn [f & {:as more}] [(merge {:process :nemesis :type :info :f f} more)])
+        progress (fn [during after]
+                   (->> (concat (nemesis :start-kill :injected :kill) during (nemesis :stop-kill)
+                                (nemesis :stop-kill :value :ending) after (nemesis :await-shards))
+                        (map-indexed #(assoc %2 :time %1))
+                        anomalies/check-progress
+                        :valid?))
+        write    (call :ok :write 1)
+        several  (call :ok :txn [[:r 1 []] [:append 2 1]])]
+    (are [expected during after] (= expected (progress during after))
+      true     write                           write
+      true     several                         several
+      :unknown (call :ok :read 1)              write
+      :unknown (call :ok :txn [[:append 1 1]]) several
+      false    write                           (call :ok :read 1)
+      false    write                           (call :fail :write 1))))
 
 (deftest every-requested-fault-must-happen
   (let [kill    {:process :nemesis :f :start-kill :injected :kill}

@@ -30,3 +30,7 @@
 
 (deftest an-operation-that-bypasses-its-node-does-not-count
   (is (false? (verdict [0.1 3] {:answer-after 2.5} #(zero? (:process %))))))
+
+(deftest a-node-must-be-ready-after-its-last-start
+  (is (availability/ready? "12:00 Jepsen starting java\nstill waiting: not ready after PT10S\nready n1\nINFO more\n"))
+  (is (not (availability/ready? "ready n1\n12:00 Jepsen starting java\nstill waiting: not ready after PT10S\n"))))

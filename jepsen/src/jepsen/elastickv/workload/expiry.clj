@@ -68,11 +68,26 @@
         {:valid? (empty? wrong)
          :wrong  (take 10 wrong)}))))
 
+(def ^:private late-reads
+  "Requires a read that began when its key had to be gone. Without such a read, keys might never expire."
+  (reify checker/Checker
+    (check [_ test history _]
+      (let [oks   (h/oks (h/client-ops history))
+            ends  (into {} (for [{:keys [time] [k ttl] :value} (h/filter (h/has-f? :put) oks)]
+                             [k (+ time (util/ms->nanos (+ ttl (clock-bound-ms test))))]))
+            reads (count (for [{[k] :value :as read} (h/filter (h/has-f? :read) oks)
+                               :when (some-> (ends k) (< (:time (h/invocation history read))))]
+                           read))]
+        {:valid? (if (pos? reads) true :unknown)
+         :reads  reads}))))
+
 (defn workload
   [{:keys [nodes]}]
   {:client    (->ExpiryClient nil)
    :largest-jump-ms largest-jump-ms
-   :checker   (independent/checker (checker/compose {:lifetimes lifetimes :timeline (timeline/html)}))
+   :checker   (checker/compose
+                {:keys       (independent/checker (checker/compose {:lifetimes lifetimes :timeline (timeline/html)}))
+                 :late-reads late-reads})
    :generator (independent/concurrent-generator
                 (count nodes)
                 (range)
