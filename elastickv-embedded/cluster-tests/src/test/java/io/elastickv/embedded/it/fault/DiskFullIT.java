@@ -14,6 +14,7 @@ import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.BuiltInEngineOnly;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TmpfsMounts;
 import io.elastickv.embedded.internal.routing.WriteLimits;
@@ -250,6 +251,7 @@ final class DiskFullIT {
     }
 
     @Test
+    @BuiltInEngineOnly("needs the catalog")
     void aNodeLearnsOfAMemberThatJoinedWhileItsFilesCouldNotBeWritten() throws IOException {
         try (LocalCluster cluster = LocalCluster.builder()
                 .nodes(3)
