@@ -32,7 +32,7 @@ record Diagnosis(
         if (raft == null) {
             return withNetworkProblems("no node of a running cluster is in the JGroups view; check the seeds, and that"
                     + " the cluster uses the jgroups-raft engine with the cluster name \""
-                    + settings.clusterName() + "\"");
+                    + settings.clusterName() + "\"; this node is connected to " + roster.view());
         }
         List<String> founders = settings.members();
         List<String> formed = roster.view().stream().filter(this::hasCluster).toList();
