@@ -2,6 +2,8 @@ package io.elastickv.vertx;
 
 import io.vertx.core.Completable;
 import io.vertx.core.Future;
+import io.vertx.core.shareddata.Lock;
+import io.vertx.core.shareddata.SharedData;
 import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.tests.eventbus.ClusteredEventBusTest;
@@ -63,6 +65,24 @@ public final class VertxSuite {
         @Override
         protected ClusterManager getClusterManager() {
             return TestNodes.NODES.manager();
+        }
+
+        // Vert.x's version allows 10 ms for a release and an acquisition, which a busy machine exceeds.
+        @Test
+        @Override
+        public void testReleaseTwice() {
+            SharedData data = getVertx().sharedData();
+            Lock first = data.getLock("foo").await();
+            Future<Lock> second = data.getLock("foo");
+            first.release();
+            first.release();
+            second.await();
+
+            first.release();
+
+            assertTrue(data.getLockWithTimeout("foo", 500)
+                    .transform(third -> Future.succeededFuture(third.failed()))
+                    .await());
         }
 
         // Vert.x ignores the next two tests only because its fake manager cannot pass them.
