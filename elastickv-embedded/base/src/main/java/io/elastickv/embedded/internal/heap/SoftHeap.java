@@ -18,8 +18,8 @@ final class SoftHeap {
     private static final long RETRY_NANOS = 1_000_000_000L;
 
     /**
-     * After a clearing that has freed nothing, the application must grow by this many margins. The node's own load
-     * appears as a smaller growth, and a clearing under that load keeps the heap full for seconds.
+     * After a clearing that has freed nothing, the next clearing needs a growth of this multiple of marginBytes. The
+     * node's own load appears as a smaller growth, and a clearing under that load keeps the heap full for seconds.
      */
     private static final int MARGINS_IF_NOTHING_WAS_SOFT = 4;
 
