@@ -387,14 +387,15 @@ public final class ReadSet {
         }
 
         CompletableFuture<Boolean> nextRound() {
-            boolean perShard = missingPage != null || store.isActive(ClusterFeature.SHARD_READS);
             boolean reading = missingPage != null || !missingKeys.isEmpty();
+            Map<ShardReads, List<byte[]>> groups = reading ? keysByShard() : unconfirmedShards();
+            // The version can rise during the grouping, and a group of several slots needs the newer query.
+            boolean perShard = missingPage != null || store.isActive(ClusterFeature.SHARD_READS);
             List<ShardReads.Request> requests = new ArrayList<>();
-            (reading ? keysByShard() : unconfirmedShards())
-                    .forEach((shard, wanted) -> requests.add(
-                            perShard
-                                    ? shard.request(wanted, maxValueBytes, missingPage, confirming)
-                                    : shard.requestWithoutJournal(wanted, maxValueBytes)));
+            groups.forEach((shard, wanted) -> requests.add(
+                    perShard
+                            ? shard.request(wanted, maxValueBytes, missingPage, confirming)
+                            : shard.requestWithoutJournal(wanted, maxValueBytes)));
             if (requests.isEmpty()) {
                 confirming = false;
                 return CompletableFuture.completedFuture(true);
