@@ -105,6 +105,7 @@ final class Importer {
             store.await(false, here -> here.whenActive(ClusterFeature.HIDDEN_KEYS));
             awaitVersionOfQueues(contents);
         }
+        tokens.awaitInitialVersion(deadlineNanos); // The version also says which kinds of data the cluster can have.
         if (mode == ImportMode.INTO_EMPTY) {
             checkEmpty(deadlineNanos);
         }

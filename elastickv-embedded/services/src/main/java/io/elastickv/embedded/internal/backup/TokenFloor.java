@@ -29,10 +29,9 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     /**
      * Tells every shard that a backup from the time {@code millis} is being restored. From then on, each shard issues
      * versions and fencing tokens that are larger than all that were issued before the backup or before this call.
-     * Blocks until every shard has written the {@link RestoreMarker}.
+     * Blocks until every shard has written the {@link RestoreMarker}. Call {@link #awaitInitialVersion} first.
      */
     void raise(long millis, long deadlineNanos) {
-        awaitInitialVersion(deadlineNanos);
         if (!hasLocks() && millis <= wallMillis.getAsLong()) {
             return;
         }
@@ -53,7 +52,7 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     }
 
     /** Waits briefly, because a cluster that has just formed may not have determined its cluster version yet. */
-    private void awaitInitialVersion(long deadlineNanos) {
+    void awaitInitialVersion(long deadlineNanos) {
         try {
             store.until(store.nanoTime() + Math.min(VERSION_NANOS, (deadlineNanos - store.nanoTime()) / 4))
                     .await(false, here -> here.whenActive(ClusterFeature.LOCKS));

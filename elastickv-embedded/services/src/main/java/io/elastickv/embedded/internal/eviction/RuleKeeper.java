@@ -154,12 +154,20 @@ final class RuleKeeper implements OpenCache {
         if (last == CacheRule.INHERITED_ON || last == CacheRule.INHERITED_OFF) {
             return completedFuture(last);
         }
-        if (!map.startsWith(CacheRoom.JCACHE_PREFIX)
-                || (last != null && store.isActive(ClusterFeature.MARKED_CACHE_ENTRIES))) {
+        if (!map.startsWith(CacheRoom.JCACHE_PREFIX)) {
             return completedFuture(CacheRule.DEFAULT);
         }
+        // A starting node can read the stored rule before it knows the cluster version.
+        return store.whenActive(ClusterFeature.SERVICE_COMMANDS).thenCompose(known -> chooseByOrigin(last == null));
+    }
+
+    /** Chooses the rule of a JCache cache by the release that has written its entries. */
+    private CompletableFuture<CacheRule> chooseByOrigin(boolean isFirstChoice) {
         if (InheritedCaches.hasVersionOf040(store)) {
             return completedFuture(CacheRule.INHERITED_ON);
+        }
+        if (!isFirstChoice && store.isActive(ClusterFeature.MARKED_CACHE_ENTRIES)) {
+            return completedFuture(CacheRule.DEFAULT);
         }
         return startsUnmarked(0).thenApply(old -> old ? CacheRule.INHERITED_OFF : CacheRule.DEFAULT);
     }

@@ -59,10 +59,10 @@ final class StoredRules {
     /** Returns the rule of a cache, or null if this node has to read the rule first. */
     @Nullable
     CacheRule of(String map) {
+        boolean knowsVersion = store.isActive(ClusterFeature.SERVICE_COMMANDS);
         if (!store.isActive(ClusterFeature.HIDDEN_KEYS)) {
             // Either the version is still unknown, or the cluster is too old to store rules.
-            boolean old = store.isActive(ClusterFeature.SERVICE_COMMANDS);
-            return old && !map.startsWith(CacheRoom.JCACHE_PREFIX) ? CacheRule.DEFAULT : null;
+            return knowsVersion && !map.startsWith(CacheRoom.JCACHE_PREFIX) ? CacheRule.DEFAULT : null;
         }
         Read last = known.get(map);
         long nowNanos = store.nanoTime();

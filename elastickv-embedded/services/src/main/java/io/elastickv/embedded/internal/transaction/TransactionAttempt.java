@@ -60,6 +60,9 @@ final class TransactionAttempt implements AutoCloseable {
     private final KeyLocks.Purpose purpose;
     private final @Nullable KeyLocks locks;
 
+    /** Whether all queries report the leader's time. The version can rise after the attempt's first query. */
+    private final boolean readsLeaderTime;
+
     private @Nullable RangeLocks rangeLocks;
     private OptionalLong leaderClockOffset = OptionalLong.empty();
     private boolean conflicted;
@@ -90,6 +93,7 @@ final class TransactionAttempt implements AutoCloseable {
             KeyLocks.@Nullable Purpose locking) {
         this.store = store;
         this.first = history.conflicts() == 0;
+        this.readsLeaderTime = store.isActive(ClusterFeature.SHARD_READS);
         this.coordinators = coordinators;
         this.deadlineNanos = deadlineNanos;
         this.coordinator = coordinators.begin(store, history.beganMillis(), deadlineNanos);
@@ -137,7 +141,7 @@ final class TransactionAttempt implements AutoCloseable {
      * seconds left, the leader's clock shows 12:00:06.
      */
     void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
-        if (leaderClockOffset.isEmpty() && !store.isActive(ClusterFeature.SHARD_READS)) {
+        if (leaderClockOffset.isEmpty() && !readsLeaderTime) {
             leaderClockOffset = OptionalLong.of(store.until(callDeadlineNanos)
                     .await(false, here -> here.async().metadata(expiringKey))
                     .flatMap(info ->

@@ -112,7 +112,7 @@ public final class StoreFixture implements AutoCloseable {
     }
 
     /** Registers the shards with the router, without activating cluster version 2. */
-    void openWithOlderMembers() {
+    public void openWithOlderMembers() {
         List<Claim> claims = new ArrayList<>();
         List<ReplicaGroup> groups = new ArrayList<>();
         for (int id = 0; id < 2; id++) {

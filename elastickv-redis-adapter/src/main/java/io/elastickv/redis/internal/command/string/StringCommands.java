@@ -267,6 +267,14 @@ public final class StringCommands {
         return Reply.array(values);
     }
 
+    private static void mGetDirectly(Call call) {
+        if (call.size() == 2) {
+            readDirectly(call);
+        } else {
+            call.versions().handleWhenVersionLearned(call, StringCommands::readDirectly);
+        }
+    }
+
     /**
      * Answers {@code MGET} with plain reads where possible, instead of with a transaction. The result of the first read
      * is the reply if the store read all keys atomically. That result is also used, although it may not be atomic, if
@@ -277,7 +285,7 @@ public final class StringCommands {
      * reply. If a version has changed, the command runs in a transaction instead. If a key was absent and thus has no
      * version to compare, the command runs in a transaction without a second read.
      */
-    private static void mGetDirectly(Call call) {
+    private static void readDirectly(Call call) {
         List<Bytes> keys = call.keys(1, call.size());
         Map<Bytes, VersionedValue> leased = call.runner().snapshotUnderLease(keys);
         if (leased != null && keys.stream().noneMatch(key -> Strings.isPaged(key, leased.get(key)))) {
