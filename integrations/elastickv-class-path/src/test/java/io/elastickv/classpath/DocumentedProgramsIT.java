@@ -42,8 +42,8 @@ import org.slf4j.LoggerFactory;
 class DocumentedProgramsIT {
     private static final Path GUIDES = Path.of("../../docs/guide");
 
-    /** This module's class path lacks Hibernate and a database. */
-    private static final Set<String> NOT_COMPILED = Set.of("hibernate.md");
+    /** The module with Hibernate on its class path runs this guide's program. */
+    private static final Set<String> RUN_ELSEWHERE = Set.of("hibernate.md");
 
     private static final int MAX_LINES = 50;
 
@@ -142,7 +142,7 @@ class DocumentedProgramsIT {
     Stream<DynamicTest> programsCompileAndPrintWhatTheGuidesShow() throws IOException {
         Map<String, String> guides = guides();
         List<Program> programs = guides.keySet().stream()
-                .filter(guide -> !NOT_COMPILED.contains(guide))
+                .filter(guide -> !RUN_ELSEWHERE.contains(guide))
                 .flatMap(guide -> programs(guide, guides.get(guide)).stream())
                 .toList();
         assertThat(programs).extracting(Program::simpleName).doesNotHaveDuplicates();
