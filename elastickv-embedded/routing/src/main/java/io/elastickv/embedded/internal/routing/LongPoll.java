@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.servicestate.KeyWaits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.watch.state.Feeds;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,12 +26,13 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     /** Polls end at multiples of this time, so that their answers and the next polls share network frames. */
     private static final long GRID_NANOS = WAIT_NANOS / 8;
 
+    private static final Runnable NOTHING = () -> {};
+
     private final EventLoop loop;
     private final ShardStateMachine machine;
     private final Query query;
     private final ShardEndpoint.QueryReply reply;
     private final Runnable answerAgain;
-    private boolean woken;
 
     LongPoll(
             EventLoop loop,
@@ -64,17 +66,18 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     }
 
     private void await(Object subject, QueryResult nothingYet) {
+        // An alarm cannot be cancelled. It must not keep the reply of a woken poll, which holds the changed values.
+        AtomicReference<Runnable> timeOut = new AtomicReference<>(NOTHING);
         Runnable cancel = machine.system().waiters.add(subject, () -> {
-            woken = true;
+            timeOut.set(NOTHING);
             loop.executeUnlessEnded(answerAgain);
         });
+        timeOut.set(() -> {
+            cancel.run();
+            reply.answered(nothingYet);
+        });
         loop.tickAt(
-                now -> {
-                    if (!woken) {
-                        cancel.run();
-                        reply.answered(nothingYet);
-                    }
-                },
+                now -> timeOut.getAndSet(NOTHING).run(),
                 Math.floorDiv(loop.nowNanos() + WAIT_NANOS, GRID_NANOS) * GRID_NANOS);
     }
 
