@@ -94,8 +94,7 @@ class SharedHeapIT {
                         getClass().getName(),
                         directory.resolve(application.name()).toString(),
                         FreePorts.choose(1).get(0).toString(),
-                        application.name(),
-                        collector))
+                        application.name()))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
@@ -119,7 +118,7 @@ class SharedHeapIT {
                 .start()) {
             DistributedMap<Long, Bytes> pages = node.map("pages", Codecs.int64(), Codecs.bytes());
             switch (Application.valueOf(arguments[2])) {
-                case KEEPS_AND_RELEASES -> keepAndRelease(node, pages, arguments[3]);
+                case KEEPS_AND_RELEASES -> keepAndRelease(node, pages);
                 case CACHES_SOFTLY -> cacheSoftly(pages);
                 case COMPRESSES -> compress(pages);
                 case IS_IGNORED -> {
@@ -138,7 +137,7 @@ class SharedHeapIT {
         }
     }
 
-    private static void keepAndRelease(ElastickvNode node, DistributedMap<Long, Bytes> pages, String collector) {
+    private static void keepAndRelease(ElastickvNode node, DistributedMap<Long, Bytes> pages) {
         keep();
         write(pages, 0, 25);
         NearCache<Long, Bytes> near =
@@ -160,8 +159,7 @@ class SharedHeapIT {
         await().atMost(Duration.ofMinutes(3))
                 .until(() -> !node.statistics().memory().orElseThrow().full());
         await().ignoreException(OverloadedException.class).untilAsserted(() -> pages.put(-1L, VALUE));
-        // ZGC does not compact pages with little garbage. Its limit was about 45 MiB, and is now about 100 MiB.
-        write(pages, 25, collector.equals("Z") ? 75 : 100);
+        write(pages, 25, 100);
     }
 
     private static void cacheSoftly(DistributedMap<Long, Bytes> pages) {
