@@ -56,13 +56,10 @@ public abstract class AbstractClusterAdmin
         this.inventory = services.inventory();
         this.control = control;
         this.cacheRoom = services.cacheRoom;
-        Supplier<List<String>> reachable = () -> nodes.get().stream()
+        services.peers.setSource(() -> nodes.get().stream()
                 .filter(node -> node.state() == NodeInfo.State.UP)
                 .map(NodeInfo::name)
-                .toList();
-        inventory.setReachableNodes(reachable);
-        services.messages.setReachableNodes(reachable);
-        services.peers.setReachableNodes(reachable);
+                .toList());
     }
 
     @Override

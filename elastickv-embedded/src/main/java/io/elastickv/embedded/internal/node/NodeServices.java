@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.eviction.EvictionPeers;
 import io.elastickv.embedded.internal.eviction.EvictionRounds;
 import io.elastickv.embedded.internal.eviction.InheritedCaches;
 import io.elastickv.embedded.internal.eviction.KeyUses;
@@ -57,6 +56,7 @@ import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transaction.commit.Resolver;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
@@ -98,7 +98,7 @@ public final class NodeServices {
     final LocalStatistics statistics;
     final NodeMessages messages;
     final NodeEviction eviction;
-    final EvictionPeers peers;
+    final ReachableNodes peers;
     final CacheRoom cacheRoom;
     final Store applicationStore;
     private final LocalCaches caches;
@@ -151,18 +151,18 @@ public final class NodeServices {
                 this::exportable,
                 config.storage().dataDirectory(),
                 config.wallMillis()));
-        this.peers = new EvictionPeers(self, context.rpc());
+        this.peers = new ReachableNodes(self, context.rpc());
         KeyUses uses = new KeyUses(peers, background::nanoTime);
         SizeBounds bounds = new SizeBounds(self, background, uses);
         this.resolver = new Resolver(background);
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
-        this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, application.subscribers());
+        this.messages = new NodeMessages(store, polls, peers, threads, application.subscribers());
         this.expiryChecks = new ExpiryChecks(new ExpiryChecks.Host(
                 store::nanoTime, context.clock(), store.direct()::after, store::callback, store::hasEnded));
         MapPolicies policies =
                 new MapPolicies(background, bounds, config.mapPolicies(), expiryChecks, context.clusterId());
         this.policyLookup = new PolicyLookup(config.mapPolicyLookup(), policies);
-        this.policyUpdates = new PolicyUpdates(background, context.rpc(), peers::others, policies);
+        this.policyUpdates = new PolicyUpdates(background, peers, policies);
         backups.afterImport(() -> {
             if (store.isActive(ClusterFeature.MAP_POLICIES)) {
                 config.environment().join(policyUpdates.afterImport());
@@ -218,7 +218,7 @@ public final class NodeServices {
         this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), application.handlers());
         this.inventory = new Inventory(
                 store,
-                context.rpc(),
+                peers,
                 context.threads().readers(),
                 this::memory,
                 polls::subscribers,

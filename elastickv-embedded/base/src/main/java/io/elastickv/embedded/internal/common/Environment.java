@@ -131,6 +131,11 @@ public class Environment {
         }
     }
 
+    /** Pauses before another attempt. Returns false if the deadline has passed or the thread is interrupted. */
+    public final boolean awaitRetry(Backoff backoff, long deadlineNanos) {
+        return nanoTime() - deadlineNanos < 0 && pause(backoff.firstMillis());
+    }
+
     /** Returns whether the future succeeds in time. An interrupt ends the wait, and leaves the interrupt flag set. */
     public final boolean await(CompletableFuture<?> future, long nanos) {
         try {

@@ -6,7 +6,7 @@ package io.elastickv.embedded.internal.transport;
  *
  * <p>A request is sent at most once, and requests may be reordered. A node may send a request to itself.
  */
-public interface Rpc {
+public interface Rpc extends RpcSender<String> {
 
     /**
      * Registers the handler for an RPC method.
@@ -14,9 +14,6 @@ public interface Rpc {
      * @throws IllegalStateException if the method already has a handler
      */
     void register(int method, RpcHandler handler);
-
-    /** Sends a request without blocking. The callback is called exactly once, and never from within this call. */
-    void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
 
     /** Returns whether a node is currently believed to be reachable. */
     boolean reaches(String peer);

@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UpgradeDelay {
     private static final long DELAY_NANOS = Duration.ofHours(1).toNanos();
-    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+    private static final RpcMethod<Boolean> NEED = RpcMethod.confirmed(RpcMethods.NEED_VERSION, 3_000_000_000L);
 
     private final String self;
     private final Rpc rpc;
@@ -94,14 +94,8 @@ public final class UpgradeDelay {
         if (node.equals(self)) {
             return CompletableFuture.completedFuture(true);
         }
-        CompletableFuture<Boolean> told = new CompletableFuture<>();
-        rpc.call(
-                node,
-                RpcMethods.NEED_VERSION,
-                ByteWriter.encode(out -> out.putShort(needed.get())),
-                TIMEOUT_NANOS,
-                RpcCallback.of(answer -> told.complete(true), failure -> told.complete(false)));
-        return told;
+        return NEED.call(rpc, node, ByteWriter.encode(out -> out.putShort(needed.get())))
+                .thenApply(reply -> reply.answer().isPresent());
     }
 
     /**

@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.raft.LoopDelays;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -24,7 +24,10 @@ final class WaitProbe {
     /** A leader that has not answered a probe after this time is the cause itself. */
     private static final long SILENCE_NANOS = 100_000_000L;
 
-    private static final long TIMEOUT_NANOS = 5_000_000_000L;
+    private static final RpcMethod<WaitCause> CAUSE = new RpcMethod<>(
+            RpcMethods.WAIT_CAUSE,
+            5_000_000_000L,
+            answer -> WaitCause.of(StandardCharsets.US_ASCII.decode(answer).toString()));
 
     final WaitHistory history = new WaitHistory();
 
@@ -115,18 +118,16 @@ final class WaitProbe {
                     probe.fromNanos,
                     nextNanos);
         } else {
-            Consumer<WaitCause> onLoop = cause -> client.loop().executeUnlessEnded(() -> reply.accept(cause));
-            rpc.call(
+            byte[] request = ByteBuffer.allocate(Integer.BYTES)
+                    .putInt(client.route().id())
+                    .array();
+            CAUSE.call(
+                    rpc,
                     probe.node,
-                    RpcMethods.WAIT_CAUSE,
-                    ByteBuffer.allocate(Integer.BYTES)
-                            .putInt(client.route().id())
-                            .array(),
-                    TIMEOUT_NANOS,
-                    RpcCallback.of(
-                            answer -> onLoop.accept(WaitCause.of(
-                                    StandardCharsets.US_ASCII.decode(answer).toString())),
-                            failure -> onLoop.accept(WaitCause.LEADER)));
+                    request,
+                    cause -> client.loop()
+                            .executeUnlessEnded(
+                                    () -> reply.accept(cause.answer().orElse(WaitCause.LEADER))));
         }
     }
 

@@ -158,7 +158,7 @@ public final class BackupService implements Backups, AutoCloseable {
     }
 
     private Exporter exporter(Consumer<Progress> listener) {
-        LeaderCalls calls = new LeaderCalls(environment, node.rpc::call, this::pause);
+        LeaderCalls calls = new LeaderCalls(environment, node.rpc, this::pause);
         return new Exporter(calls, files, node.wallMillis, listener);
     }
 

@@ -2,11 +2,10 @@ package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -18,13 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the exporting node's RPCs to the shard leaders and returns the outcomes as futures. Thread-safe. */
 final class LeaderCalls {
-
-    /** Sends an RPC to a node, which may be the local node. */
-    @FunctionalInterface
-    interface Rpc {
-        /** See {@link io.elastickv.embedded.internal.transport.NodeRpc#call}. */
-        void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
-    }
 
     /**
      * The outcome of an RPC.
@@ -43,10 +35,10 @@ final class LeaderCalls {
     }
 
     final Pause pause;
-    private final Rpc rpc;
+    private final RpcSender<String> rpc;
     private final Environment environment;
 
-    LeaderCalls(Environment environment, Rpc rpc, Pause pause) {
+    LeaderCalls(Environment environment, RpcSender<String> rpc, Pause pause) {
         this.environment = environment;
         this.rpc = rpc;
         this.pause = pause;
@@ -55,24 +47,16 @@ final class LeaderCalls {
     /** Sends a request to {@code node}. The returned future never completes exceptionally. */
     <T> CompletableFuture<Outcome<T>> ask(
             String node, int method, Request request, long timeoutNanos, Function<ByteBuffer, T> decode) {
-        CompletableFuture<Outcome<T>> future = new CompletableFuture<>();
-        RpcCallback callback = RpcCallback.of(answer -> future.complete(outcomeOf(node, answer, decode)), failure -> {
-            String problem = failure == RpcFailure.NO_ANSWER ? " did not answer" : " cannot be reached";
-            future.complete(new Outcome<>(null, null, "node " + node + problem));
-        });
-        rpc.call(node, method, BackupProtocol.encode(request), timeoutNanos, callback);
-        return future;
+        return new RpcMethod<>(method, timeoutNanos, answer -> outcomeOf(node, answer, decode))
+                .call(rpc, node, BackupProtocol.encode(request))
+                .thenApply(reply -> reply.answer().orElseGet(() -> new Outcome<>(null, null, reply.problem())));
     }
 
     private static <T> Outcome<T> outcomeOf(String node, ByteBuffer answer, Function<ByteBuffer, T> decode) {
-        try {
-            Refusal refusal = BackupProtocol.refusal(answer);
-            return refusal == null
-                    ? new Outcome<>(decode.apply(answer), null, "")
-                    : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
-        } catch (MalformedMessageException e) {
-            return new Outcome<>(null, null, "node " + node + " sent an invalid response: " + e.getMessage());
-        }
+        Refusal refusal = BackupProtocol.refusal(answer);
+        return refusal == null
+                ? new Outcome<>(decode.apply(answer), null, "")
+                : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
     }
 
     /** Notifies {@code node} that its part of an export can be discarded. Delivery is not guaranteed. */
@@ -86,7 +70,7 @@ final class LeaderCalls {
     }
 
     private void sendOneWay(String node, int method, Request request) {
-        rpc.call(node, method, BackupProtocol.encode(request), 1_000_000_000L, RpcCallback.IGNORED);
+        RpcMethod.confirmed(method, 1_000_000_000L).send(rpc, node, BackupProtocol.encode(request));
     }
 
     /** Waits for an RPC to complete. The RPC's own timeout bounds the wait. */

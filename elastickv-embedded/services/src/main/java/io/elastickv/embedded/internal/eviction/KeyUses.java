@@ -8,6 +8,8 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.heap.HeapBudget;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,12 +72,17 @@ public final class KeyUses {
 
     private record Tables(UseCounts counts, RecentUses times) {}
 
-    private final EvictionPeers peers;
+    private static final RpcMethod<Report> READS =
+            new RpcMethod<>(RpcMethods.KEY_READS, 1_000_000_000L, Report::decode);
+    private static final RpcMethod<Report> COUNTS =
+            new RpcMethod<>(RpcMethods.KEY_USES, 1_000_000_000L, Report::decodeCounts);
+
+    private final ReachableNodes peers;
     private final LongSupplier nanoTime;
     private volatile @Nullable Tables tables;
 
     /** Creates the service and registers its RPC handlers. */
-    public KeyUses(EvictionPeers peers, LongSupplier nanoTime) {
+    public KeyUses(ReachableNodes peers, LongSupplier nanoTime) {
         this.peers = peers;
         this.nanoTime = nanoTime;
         peers.rpc.register(
@@ -130,11 +137,11 @@ public final class KeyUses {
 
     /** Asks a node for its report. A node of release 0.4.0 rejects the first method, and has only counts. */
     private CompletableFuture<Report> ask(String node, byte[] request) {
-        return peers.ask(node, RpcMethods.KEY_READS, request, Report::decode)
-                .thenCompose(answer -> answer.rejected()
-                        ? peers.ask(node, RpcMethods.KEY_USES, request, Report::decodeCounts)
-                        : CompletableFuture.completedFuture(answer))
-                .thenApply(answer -> answer.value() == null ? Report.EMPTY : answer.value());
+        return READS.call(peers.rpc, node, request)
+                .thenCompose(reply -> reply.wasNotSent()
+                        ? COUNTS.call(peers.rpc, node, request)
+                        : CompletableFuture.completedFuture(reply))
+                .thenApply(reply -> reply.answer().orElse(Report.EMPTY));
     }
 
     private static Reads sum(List<Report> reports, int index, int hash, long askedMillis) {

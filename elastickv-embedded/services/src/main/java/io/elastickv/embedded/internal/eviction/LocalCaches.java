@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.shard.EvictionSample.Candidate;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CacheRule;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -87,7 +88,7 @@ public final class LocalCaches {
     /** Creates the service, and starts to tell the nodes on request how much room this node has for caches. */
     public LocalCaches(
             Store store,
-            EvictionPeers peers,
+            ReachableNodes peers,
             KeyUses uses,
             Executor readers,
             Supplier<List<ShardStateMachine>> replicas,

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.JdkTimer;
 import io.elastickv.embedded.internal.shared.OpenCache;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +34,7 @@ public final class NodeCacheRoom implements CacheRoom {
     private final WriteCredit copies;
     private final WriteCredit state;
 
-    public NodeCacheRoom(Store store, EvictionPeers peers, KeyUses uses, SizeBounds bounds, Inventory inventory) {
+    public NodeCacheRoom(Store store, ReachableNodes peers, KeyUses uses, SizeBounds bounds, Inventory inventory) {
         this.store = store;
         this.uses = uses;
         this.bounds = bounds;

@@ -15,14 +15,16 @@ import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,8 +46,11 @@ public final class NodeEviction implements KeyEviction {
     /** Writes stop waiting for room if no node has evicted a key for this long. */
     private static final long PATIENCE_NANOS = 3_000_000_000L;
 
+    private static final RpcMethod<PeerMessage> EXCHANGE =
+            new RpcMethod<>(RpcMethods.EVICTION, 1_000_000_000L, NodeEviction::decode);
+
     private final Store store;
-    private final EvictionPeers peers;
+    private final ReachableNodes peers;
     private final LongSupplier wallMillis;
     private final AtomicLong evictedHere = new AtomicLong();
     private final Map<String, Long> evictedByPeers = new ConcurrentHashMap<>();
@@ -65,14 +70,14 @@ public final class NodeEviction implements KeyEviction {
     private volatile long shrinkingUntilNanos;
 
     /** Creates the service, registers its RPC handler, and lets the node's writes wait while eviction makes room. */
-    public NodeEviction(Store store, EvictionPeers peers, LongSupplier wallMillis) {
+    public NodeEviction(Store store, ReachableNodes peers, LongSupplier wallMillis) {
 
         this.store = store;
         this.peers = peers;
         this.wallMillis = wallMillis;
         this.shrinkingUntilNanos = store.nanoTime();
         peers.rpc.register(RpcMethods.EVICTION, (from, payload, responder) -> {
-            PeerMessage request = receive(from, payload);
+            PeerMessage request = receive(from, decode(payload));
             responder.reply(
                     encode(request.numbers().stream().map(this::idleTime).toList()));
         });
@@ -209,18 +214,20 @@ public final class NodeEviction implements KeyEviction {
         }
         byte[] request = encode(hashes);
         return Futures.all(peers.others()
-                        .map(node -> peers.ask(node, RpcMethods.EVICTION, request, answer -> receive(node, answer))))
-                .thenApply(answers -> answers.stream()
-                        .flatMap(answer -> Stream.ofNullable(answer.value()))
-                        .toList());
+                        .map(node -> EXCHANGE.call(peers.rpc, node, request)
+                                .thenApply(reply -> reply.answer().map(answer -> receive(node, answer)))))
+                .thenApply(answers -> answers.stream().flatMap(Optional::stream).toList());
     }
 
     private byte[] encode(List<Integer> numbers) {
         return ByteWriter.encode(new PeerMessage(setting, evictedHere.get(), numbers));
     }
 
-    private PeerMessage receive(String from, ByteBuffer payload) {
-        PeerMessage message = ByteReader.decode("a message about eviction", payload, PeerMessage::read);
+    private static PeerMessage decode(ByteBuffer payload) {
+        return ByteReader.decode("a message about eviction", payload, PeerMessage::read);
+    }
+
+    private PeerMessage receive(String from, PeerMessage message) {
         adopt(message.setting());
         if (message.evictedKeys() > 0) {
             evictedByPeers.merge(from, message.evictedKeys(), Math::max);

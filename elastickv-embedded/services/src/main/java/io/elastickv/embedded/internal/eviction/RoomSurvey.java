@@ -8,6 +8,8 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.CacheRule;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +34,13 @@ final class RoomSurvey {
         static final Room UNKNOWN = new Room(MemoryLevel.UNLIMITED, 128 << 10);
     }
 
+    private static final RpcMethod<Long> ROOM_FOR_STATE =
+            new RpcMethod<>(RpcMethods.CACHE_ROOM, 1_000_000_000L, RoomSurvey::decodeStateRoom);
+    private static final RpcMethod<Long> ROOM_FOR_COPIES = new RpcMethod<>(
+            RpcMethods.CACHE_ROOM, 1_000_000_000L, answer -> ByteReader.decode("room", answer, ByteReader::getVarint));
+
     private final Store store;
-    private final EvictionPeers peers;
+    private final ReachableNodes peers;
     private final Inventory inventory;
     private final SizeBounds bounds;
     private final StoredRules rules;
@@ -45,7 +52,7 @@ final class RoomSurvey {
     private volatile boolean negligible = true;
     private volatile boolean lacksRule;
 
-    RoomSurvey(Store store, EvictionPeers peers, Inventory inventory, SizeBounds bounds, boolean forState) {
+    RoomSurvey(Store store, ReachableNodes peers, Inventory inventory, SizeBounds bounds, boolean forState) {
         this.forState = forState;
         this.store = store.direct();
         this.peers = peers;
@@ -75,13 +82,12 @@ final class RoomSurvey {
 
     /** A node of release 0.5.0 or earlier does not say what it stores, so all its data counts as state. */
     private CompletableFuture<Optional<Long>> askForState(String node) {
-        return peers.ask(node, RpcMethods.CACHE_ROOM, new byte[] {WITH_STATE}, RoomSurvey::decodeStateRoom)
-                .thenCompose(answer -> {
-                    Long room = answer.value();
-                    return answer.rejected() || (room != null && room < 0)
-                            ? inventory.memoryOf(node).thenApply(info -> info.map(RoomSurvey::stateRoomOfOlderNode))
-                            : CompletableFuture.completedFuture(Optional.ofNullable(room));
-                });
+        return ROOM_FOR_STATE.call(peers.rpc, node, new byte[] {WITH_STATE}).thenCompose(answer -> {
+            Long room = answer.value();
+            return answer.wasNotSent() || (room != null && room < 0)
+                    ? inventory.memoryOf(node).thenApply(info -> info.map(RoomSurvey::stateRoomOfOlderNode))
+                    : CompletableFuture.completedFuture(Optional.ofNullable(room));
+        });
     }
 
     /** Returns the room for state, or -1 if the answer has only the room for copies. */
@@ -97,14 +103,11 @@ final class RoomSurvey {
     }
 
     private CompletableFuture<Optional<Long>> askForCopies(String node) {
-        return peers.ask(
-                        node,
-                        RpcMethods.CACHE_ROOM,
-                        new byte[0],
-                        answer -> ByteReader.decode("room", answer, ByteReader::getVarint))
-                .thenCompose(answer -> answer.rejected()
+        return ROOM_FOR_COPIES
+                .call(peers.rpc, node, new byte[0])
+                .thenCompose(answer -> answer.wasNotSent()
                         ? inventory.memoryOf(node).thenApply(info -> info.map(this::roomOfOlderNode))
-                        : CompletableFuture.completedFuture(Optional.ofNullable(answer.value())));
+                        : CompletableFuture.completedFuture(answer.answer()));
     }
 
     /** A node of an earlier release only reports its memory, and relies on the writers to shrink the caches. */

@@ -23,8 +23,7 @@ import io.elastickv.embedded.internal.index.IndexProtocol.Status;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.transport.RpcFutures;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -179,11 +178,10 @@ final class IndexSearch {
         if (local) {
             return new NodeSearch(host, index.worker(), request, store::callback).start();
         }
-        long timeoutNanos = Math.max(1, Math.min(leftNanos(), 2 * waitNanos));
-        return RpcFutures.call(host.rpc(), node, RpcMethods.INDEX_QUERY, ByteWriter.encode(request), timeoutNanos)
-                .thenApply(bytes -> bytes.map(ByteBuffer::wrap)
-                        .map(Answer::decode)
-                        .orElseGet(() -> Answer.of(shards.size(), Status.UNAVAILABLE)));
+        return new RpcMethod<>(RpcMethods.INDEX_QUERY, 2 * waitNanos, Answer::decode)
+                .within(leftNanos())
+                .call(host.rpc(), node, ByteWriter.encode(request))
+                .thenApply(reply -> reply.answer().orElseGet(() -> Answer.of(shards.size(), Status.UNAVAILABLE)));
     }
 
     private void accept(String node, List<Open> shards, Answer answer) {

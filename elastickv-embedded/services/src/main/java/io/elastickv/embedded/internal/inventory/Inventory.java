@@ -18,7 +18,7 @@ import io.elastickv.embedded.internal.command.query.InventoryQuery;
 import io.elastickv.embedded.internal.command.query.InventoryQuery.Subject;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import io.elastickv.embedded.internal.watch.state.Feeds;
 import java.time.Duration;
 import java.util.Arrays;
@@ -50,7 +50,7 @@ public final class Inventory {
 
     private final Store store;
     private final NodeReports nodeReports;
-    private volatile Supplier<List<String>> reachableNodes = List::of;
+    private final ReachableNodes nodes;
 
     /**
      * Creates the inventory of a node, and starts to answer the requests of other nodes.
@@ -62,18 +62,19 @@ public final class Inventory {
      */
     public Inventory(
             Store store,
-            Rpc rpc,
+            ReachableNodes nodes,
             Executor background,
             Supplier<Optional<MemoryInfo>> memory,
             Supplier<Map<UUID, Integer>> subscribers,
             Supplier<Map<String, Integer>> topics) {
         this.store = store;
+        this.nodes = nodes;
         this.nodeReports = new NodeReports(
                 store,
-                rpc,
+                nodes.rpc,
                 background,
                 () -> new NodeReport(
-                        memory.get().orElse(null), subscribers.get(), firstTopics(topics.get()), reachableNodes.get()));
+                        memory.get().orElse(null), subscribers.get(), firstTopics(topics.get()), nodes.all()));
     }
 
     private static Map<String, Integer> firstTopics(Map<String, Integer> all) {
@@ -83,11 +84,6 @@ public final class Inventory {
             first.pollLastEntry();
         }
         return first;
-    }
-
-    /** Sets the source of the names of the nodes that this node reaches, including its own name. */
-    public void setReachableNodes(Supplier<List<String>> names) {
-        reachableNodes = names;
     }
 
     /** Returns the maps that have entries, ordered by name. */
@@ -125,8 +121,7 @@ public final class Inventory {
         Store limited = store.withTimeout(timeout);
         long deadlineNanos = limited.deadlineNanos();
         limited.await(false, here -> here.whenActive(ClusterFeature.INVENTORY));
-        CompletableFuture<SortedMap<String, NodeReport>> asked =
-                nodeReports.collect(reachableNodes.get(), true, deadlineNanos);
+        CompletableFuture<SortedMap<String, NodeReport>> asked = nodeReports.collect(nodes.all(), true, deadlineNanos);
         List<CollectionInfo> stored = CollectionListing.read(limited, limitPerKind, consistency, deadlineNanos);
         Map<String, Long> topics = new TreeMap<>();
         for (NodeReport report : limited.await(false, here -> asked).values()) {
@@ -143,7 +138,7 @@ public final class Inventory {
     public List<WatchInfo> watches(Duration timeout) {
         Store limited = store.withTimeout(timeout);
         CompletableFuture<SortedMap<String, NodeReport>> asked =
-                nodeReports.collect(reachableNodes.get(), true, limited.deadlineNanos());
+                nodeReports.collect(nodes.all(), true, limited.deadlineNanos());
         Map<KeySelector, Long> histories = new TreeMap<>(WATCH_ORDER);
         for (Item watch : ShardInventories.read(limited, Subject.WATCHES)) {
             histories.put(ByteReader.decode("watch", watch.id(), KeySelector::read), watch.bytes());
@@ -177,7 +172,7 @@ public final class Inventory {
     /** Returns the memory of the nodes that store data and that answer. */
     public List<MemoryInfo> memory(Duration timeout) {
         SortedMap<String, NodeReport> reports = store.withTimeout(timeout)
-                .await(false, here -> nodeReports.collect(reachableNodes.get(), false, here.deadlineNanos()));
+                .await(false, here -> nodeReports.collect(nodes.all(), false, here.deadlineNanos()));
         if (store.hasEnded()) {
             throw new UnavailableException("the node is closed or has stopped serving");
         }

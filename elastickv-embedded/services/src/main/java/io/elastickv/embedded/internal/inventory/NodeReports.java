@@ -4,13 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,15 +19,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Exchanges the {@link NodeReport}s of the nodes. Storageless nodes are not connected to each other, so a node also
  * forwards requests to the nodes that it reaches. Thread-safe.
  */
 final class NodeReports {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeReports.class);
     private static final long REPEAT_NANOS = 2_000_000_000L;
 
     private final Store store;
@@ -97,32 +92,30 @@ final class NodeReports {
     private CompletableFuture<Optional<NodeReport>> ask(String target, String via, long deadlineNanos) {
         CompletableFuture<Optional<NodeReport>> report = new CompletableFuture<>();
         byte[] request = target.equals(via) ? new byte[0] : target.getBytes(UTF_8);
-        RpcCallback callback = RpcCallback.of(
-                answer -> report.complete(decode(target, answer)), failure -> report.complete(Optional.empty()));
+        RpcMethod<Optional<NodeReport>> method = new RpcMethod<>(
+                RpcMethods.NODE_REPORT,
+                Long.MAX_VALUE,
+                answer -> answer.hasRemaining() ? Optional.of(NodeReport.decode(target, answer)) : Optional.empty());
         repeat(
                 report,
                 deadlineNanos,
                 REPEAT_NANOS,
-                nanos -> rpc.call(via, RpcMethods.NODE_REPORT, request, nanos, callback));
+                nanos -> method.within(nanos)
+                        .call(
+                                rpc,
+                                via,
+                                request,
+                                reply -> report.complete(reply.answer().flatMap(found -> found))));
         return report;
     }
 
     /** Sends a request, and sends it again at growing intervals, because the request or its answer may get lost. */
     private void repeat(CompletableFuture<?> report, long deadlineNanos, long pauseNanos, LongConsumer send) {
         long leftNanos = deadlineNanos - store.nanoTime();
-        send.accept(Math.max(1, leftNanos));
+        send.accept(leftNanos);
         if (leftNanos > pauseNanos) {
             Runnable cancel = store.after(pauseNanos, () -> repeat(report, deadlineNanos, 2 * pauseNanos, send));
             Futures.ignore(report.thenRun(cancel), "cancelling the repetition of a request for a report");
-        }
-    }
-
-    private static Optional<NodeReport> decode(String node, ByteBuffer answer) {
-        try {
-            return answer.hasRemaining() ? Optional.of(NodeReport.decode(node, answer)) : Optional.empty();
-        } catch (MalformedMessageException e) {
-            LOG.debug("the report of node {} cannot be read", node, e);
-            return Optional.empty();
         }
     }
 }

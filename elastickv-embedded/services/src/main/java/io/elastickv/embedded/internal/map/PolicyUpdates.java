@@ -15,8 +15,8 @@ import io.elastickv.embedded.internal.map.MapPolicies.Change;
 import io.elastickv.embedded.internal.shared.BorrowedPolicies;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
-import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -34,25 +33,23 @@ import java.util.zip.CRC32C;
 public final class PolicyUpdates implements BorrowedPolicies {
     public static final long CHECK_MILLIS = 1_000;
 
-    private static final long ANSWER_NANOS = 2_000_000_000L;
+    private static final RpcMethod<Boolean> NOTICE = RpcMethod.confirmed(RpcMethods.MAP_POLICIES, 2_000_000_000L);
     private static final int CHECKSUM = 1;
     private static final int CHANGE = 2;
 
     private final Store store;
-    private final Rpc rpc;
     private final MapPolicies policies;
     private final AtomicBoolean checking = new AtomicBoolean();
-    private final Supplier<Stream<String>> peers;
+    private final ReachableNodes peers;
 
     /** Whether a node has policies or has tried to store the first ones. */
     private volatile boolean expectsTable;
 
-    public PolicyUpdates(Store store, Rpc rpc, Supplier<Stream<String>> peers, MapPolicies policies) {
+    public PolicyUpdates(Store store, ReachableNodes peers, MapPolicies policies) {
         this.peers = peers;
         this.store = store;
-        this.rpc = rpc;
         this.policies = policies;
-        rpc.register(
+        peers.rpc.register(
                 RpcMethods.MAP_POLICIES,
                 (from, payload, responder) -> Futures.ignore(
                         receive(from, payload).thenRun(() -> responder.reply(new byte[0])), "answering"));
@@ -69,9 +66,9 @@ public final class PolicyUpdates implements BorrowedPolicies {
             policies.invalidate();
             // The sender may not know every node. For example, storageless nodes are connected only to members.
             return send(
-                    peers.get().filter(peer -> !peer.equals(from) && !notified.contains(peer)),
+                    peers.others().filter(peer -> !peer.equals(from) && !notified.contains(peer)),
                     new byte[0],
-                    ANSWER_NANOS / 2);
+                    NOTICE.timeoutNanos() / 2);
         } else {
             expectsTable = true;
             if (!payload.equals(ByteBuffer.wrap(checksum()))) {
@@ -161,10 +158,10 @@ public final class PolicyUpdates implements BorrowedPolicies {
     /** Makes all connected nodes read the table before their next write to a map. The future never fails. */
     private CompletableFuture<Boolean> announce(long deadlineNanos) {
         policies.invalidate();
-        List<String> nodes = peers.get().toList();
+        List<String> nodes = peers.others().toList();
         byte[] change = ByteWriter.encode(
                 out -> out.putByte(CHANGE).putVarint(nodes.size()).putEach(nodes, out::putText));
-        return send(nodes.stream(), change, Math.max(1, Math.min(ANSWER_NANOS, deadlineNanos - store.nanoTime())));
+        return send(nodes.stream(), change, deadlineNanos - store.nanoTime());
     }
 
     /**
@@ -208,21 +205,12 @@ public final class PolicyUpdates implements BorrowedPolicies {
     }
 
     private void sendChecksum() {
-        Futures.ignore(send(peers.get(), checksum(), ANSWER_NANOS), "comparing the map policies");
+        byte[] checksum = checksum();
+        peers.others().forEach(peer -> NOTICE.send(peers.rpc, peer, checksum));
     }
 
     private CompletableFuture<Boolean> send(Stream<String> nodes, byte[] message, long timeoutNanos) {
-        return Futures.all(nodes.map(peer -> {
-                    CompletableFuture<Boolean> answered = new CompletableFuture<>();
-                    rpc.call(
-                            peer,
-                            RpcMethods.MAP_POLICIES,
-                            message,
-                            timeoutNanos,
-                            RpcCallback.of(answer -> answered.complete(true), failure -> answered.complete(false)));
-                    return answered;
-                }))
-                .thenApply(answers -> true);
+        return NOTICE.within(timeoutNanos).callAll(peers.rpc, nodes, message).thenApply(answers -> true);
     }
 
     private byte[] checksum() {

@@ -3,13 +3,11 @@ package io.elastickv.embedded.internal.member;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.member.MemberReply.Status;
 import io.elastickv.embedded.internal.routing.RouteTable;
-import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -78,24 +76,18 @@ final class MemberLinks {
 
     private CompletableFuture<MemberReply> send(
             @Nullable String peer, MemberRequest request, long timeoutNanos, Function<RpcFailure, Status> failures) {
-        CompletableFuture<MemberReply> reply = new CompletableFuture<>();
-        RpcCallback callback = RpcCallback.of(
-                answer -> reply.complete(decode(answer)),
-                failure -> reply.complete(failures.apply(failure).reply()));
-        if (peer != null && reaches(peer)) {
-            host.rpc().call(peer, RpcMethods.MEMBER, ByteWriter.encode(request), timeoutNanos, callback);
-        } else {
-            callback.failure(RpcFailure.NOT_SENT);
+        if (peer == null || !reaches(peer)) {
+            return CompletableFuture.completedFuture(
+                    failures.apply(RpcFailure.NOT_SENT).reply());
         }
-        return reply;
-    }
-
-    private static MemberReply decode(ByteBuffer answer) {
-        try {
-            return ByteReader.decode("a member's reply", answer, MemberReply::read);
-        } catch (MalformedMessageException | OutOfMemoryError e) {
-            return Status.NO_ANSWER.reply();
-        }
+        return new RpcMethod<>(
+                        RpcMethods.MEMBER,
+                        timeoutNanos,
+                        answer -> ByteReader.decode("a member's reply", answer, MemberReply::read))
+                .call(host.rpc(), peer, ByteWriter.encode(request))
+                .thenApply(reply -> reply.answer()
+                        .orElseGet(() -> (reply.failure() == null ? Status.NO_ANSWER : failures.apply(reply.failure()))
+                                .reply()));
     }
 
     private static Status statusOf(RpcFailure failure) {

@@ -17,8 +17,8 @@ import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.KeyspaceEvents;
 import io.elastickv.embedded.internal.shared.Message;
 import io.elastickv.embedded.internal.shared.MessageBus;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import io.elastickv.embedded.internal.transport.Responder;
-import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.time.Duration;
 import java.util.Arrays;
@@ -29,7 +29,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link MessageBus}, and creates the topics of a node. */
@@ -50,25 +49,20 @@ public final class NodeMessages implements MessageBus {
      * @param threads runs the service's own work
      * @param listeners runs the application's listeners
      */
-    public NodeMessages(String self, Store store, ChangePolls polls, Rpc rpc, Executor threads, Executor listeners) {
+    public NodeMessages(Store store, ChangePolls polls, ReachableNodes nodes, Executor threads, Executor listeners) {
         this.store = store;
         this.background = store.completingOn(threads);
         this.listeners = listeners;
-        this.peers = new TopicPeers(self, background, rpc);
+        this.peers = new TopicPeers(background, nodes);
         this.setting = new EventSetting(background, polls, peers);
         this.stream = new MessageStream(background, polls, threads, subscriptions, setting);
         this.windows = new PublishWindows(
                 background::callback,
                 message -> CompletableFuture.allOf(stream.awaitFetched(message), peers.ask(message, answer -> true)));
-        rpc.register(RpcMethods.SUBSCRIPTIONS, (from, payload, responder) -> {
+        nodes.rpc.register(RpcMethods.SUBSCRIPTIONS, (from, payload, responder) -> {
             PeerRequest request = ByteReader.decode("a request about subscriptions", payload, PeerRequest::read);
             threads.execute(() -> answer(request, responder));
         });
-    }
-
-    /** Sets the source of the names of the nodes that are currently connected. */
-    public void setReachableNodes(Supplier<List<String>> nodes) {
-        peers.setNodes(nodes);
     }
 
     /** Returns the topic with the given name. */

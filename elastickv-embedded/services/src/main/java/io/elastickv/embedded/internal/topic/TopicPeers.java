@@ -8,17 +8,14 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.MessageBus.Scope;
-import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Sends a request to all other connected nodes. Thread-safe.
@@ -32,31 +29,21 @@ final class TopicPeers {
 
     private static final byte[] PROBE = ByteWriter.encode(new PeerRequest.Count(Scope.CHANNEL, false, List.of()));
 
-    private final String self;
     private final Store store;
-    private final Rpc rpc;
+    private final ReachableNodes nodes;
 
     /** The nodes that did not answer their last request. */
     private final Set<String> silent = ConcurrentHashMap.newKeySet();
 
-    private volatile Supplier<List<String>> nodes = List::of;
-
-    TopicPeers(String self, Store store, Rpc rpc) {
+    TopicPeers(Store store, ReachableNodes nodes) {
         this.store = store;
-        this.self = self;
-        this.rpc = rpc;
-    }
-
-    void setNodes(Supplier<List<String>> value) {
-        nodes = value;
+        this.nodes = nodes;
     }
 
     /** Returns the answers of the nodes that respond in time. */
     <T> CompletableFuture<List<T>> ask(PeerRequest request, Function<ByteReader, T> decoder) {
-        List<String> others =
-                nodes.get().stream().filter(node -> !node.equals(self)).toList();
         byte[] payload = ByteWriter.encode(request);
-        return Futures.all(others.stream().map(node -> {
+        return Futures.all(nodes.others().map(node -> {
                     if (!silent.contains(node)) {
                         return call(node, payload, decoder);
                     }
@@ -69,33 +56,23 @@ final class TopicPeers {
     }
 
     private <T> CompletableFuture<Optional<T>> call(String node, byte[] payload, Function<ByteReader, T> decoder) {
-        CompletableFuture<Optional<T>> result = new CompletableFuture<>();
-        rpc.call(node, RpcMethods.SUBSCRIPTIONS, payload, TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                try {
-                    result.complete(Optional.of(ByteReader.decode("a list of subscriptions", answer, decoder)));
-                } finally {
-                    result.complete(Optional.empty()); // Has an effect only if the answer is malformed.
-                }
+        RpcMethod<T> method = new RpcMethod<>(
+                RpcMethods.SUBSCRIPTIONS,
+                TIMEOUT_NANOS,
+                answer -> ByteReader.decode("a list of subscriptions", answer, decoder));
+        return method.call(nodes.rpc, node, payload).thenApply(reply -> {
+            // Before cluster version 3, a node may simply not know the request, so probing would be useless.
+            if (reply.failure() != null && store.isActive(ClusterFeature.MESSAGES) && silent.add(node)) {
+                probe(node);
             }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                // Before cluster version 3, a node may simply not know the request, so probing would be useless.
-                if (store.isActive(ClusterFeature.MESSAGES) && silent.add(node)) {
-                    probe(node);
-                }
-                result.complete(Optional.empty());
-            }
+            return reply.answer();
         });
-        return result;
     }
 
     private void probe(String node) {
         Futures.ignore(
                 call(node, PROBE, answer -> true).thenAccept(answer -> {
-                    if (answer.isPresent() || store.hasEnded() || !nodes.get().contains(node)) {
+                    if (answer.isPresent() || store.hasEnded() || !nodes.all().contains(node)) {
                         silent.remove(node);
                     } else {
                         store.after(Backoff.STANDARD.firstNanos(), () -> probe(node));

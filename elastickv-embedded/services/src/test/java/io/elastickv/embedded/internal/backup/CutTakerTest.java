@@ -144,7 +144,7 @@ class CutTakerTest {
         leaders = (node, method, request) -> request.shard() == 1 ? null : granted(request);
         assertThatThrownBy(this::takeBriefly)
                 .isInstanceOf(ExportFailedException.class)
-                .hasMessage("not every shard has a leader with a majority: shard 1: node n1 did not answer");
+                .hasMessage("not every shard has a leader with a majority: shard 1: node n1 does not answer");
         assertThat(asked).noneMatch(call -> call.startsWith("freeze"));
     }
 
@@ -270,10 +270,10 @@ class CutTakerTest {
     void answersThatMakeNoSenseAreRefusals() {
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {9, 9, 9} : granted(request);
         assertThatThrownBy(this::takeBriefly)
-                .hasMessageContaining("node n0 sent an invalid response: an answer: of version 9");
+                .hasMessageContaining("the answer of node n0 cannot be read: an answer: of version 9");
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {2, 1, 0} : granted(request);
         assertThatThrownBy(this::takeBriefly)
-                .hasMessageContaining("node n0 sent an invalid response: an answer: cut short");
+                .hasMessageContaining("the answer of node n0 cannot be read: an answer: cut short");
     }
 
     @Test

@@ -140,6 +140,6 @@ class ExporterTest {
         successor = false;
         assertThatThrownBy(this::export)
                 .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining("shard 1: node n1 did not answer");
+                .hasMessageContaining("shard 1: node n1 does not answer");
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.eviction;
 
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -17,7 +18,7 @@ final class ReadingNodes {
 
     KeyUses start(String name) {
         handlers.put(name, new HashMap<>());
-        EvictionPeers peers = new EvictionPeers(name, new Rpc() {
+        ReachableNodes peers = new ReachableNodes(name, new Rpc() {
             @Override
             public void register(int method, RpcHandler handler) {
                 handlers.get(name).put(method, handler);
@@ -39,7 +40,7 @@ final class ReadingNodes {
                 return true;
             }
         });
-        peers.setReachableNodes(() -> List.copyOf(handlers.keySet()));
+        peers.setSource(() -> List.copyOf(handlers.keySet()));
         long offsetMillis = -3_600_000L * handlers.size();
         return new KeyUses(peers, () -> (millis + offsetMillis) * 1_000_000);
     }

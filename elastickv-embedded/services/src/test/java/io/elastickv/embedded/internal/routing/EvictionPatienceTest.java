@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.eviction.EvictionPeers;
 import io.elastickv.embedded.internal.eviction.NodeEviction;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,7 +21,7 @@ final class EvictionPatienceTest {
             node.router.activated(ClusterVersion.FOURTH);
             AtomicLong elapsedNanos = new AtomicLong();
             node.clock.follow(elapsedNanos::get);
-            new NodeEviction(node.store, new EvictionPeers("n1", new NoPeers()), () -> 1)
+            new NodeEviction(node.store, new ReachableNodes("n1", new NoPeers()), () -> 1)
                     .configure(EvictionPolicy.ALL_KEYS_RANDOM);
             FullNodes full = node.store.fullNodes();
 

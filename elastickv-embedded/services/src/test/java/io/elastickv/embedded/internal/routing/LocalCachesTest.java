@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.eviction.EvictionPeers;
 import io.elastickv.embedded.internal.eviction.KeyUses;
 import io.elastickv.embedded.internal.eviction.LocalCaches;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class LocalCachesTest {
     void aSlowMeasurementIsReusedOnlyWhileTheStoredDataChangesLittle(@TempDir Path directory) {
         try (StoreFixture node = new StoreFixture(directory)) {
             node.clock.follow(() -> Duration.ofMinutes(measurements.get()).toNanos());
-            EvictionPeers peers = new EvictionPeers("n1", new RpcStub(node.others, node.handlers::put));
+            ReachableNodes peers = new ReachableNodes("n1", new RpcStub(node.others, node.handlers::put));
             new LocalCaches(
                     node.store,
                     peers,

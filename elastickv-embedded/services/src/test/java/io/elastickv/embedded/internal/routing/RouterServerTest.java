@@ -24,6 +24,7 @@ import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -174,7 +175,7 @@ class RouterServerTest {
     void moreThanThereIsMemoryForIsRefusedUntilSomeIsAnswered() throws Exception {
         Objects.requireNonNull(node.router.route(SHARD)).learn(1_000, "n3");
         List<RpcCallback> asked = new CopyOnWriteArrayList<>();
-        RpcStub.Calls leader = (peer, method, payload, timeoutNanos, callback) -> asked.add(callback);
+        RpcSender<String> leader = (peer, method, payload, timeoutNanos, callback) -> asked.add(callback);
         new RouterServer("n1", node.router, new RpcStub(leader, node.handlers::put), 10).register();
         byte[] request = RouterProtocol.request(
                 SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, WaitTerms.UNSTATED, increment());

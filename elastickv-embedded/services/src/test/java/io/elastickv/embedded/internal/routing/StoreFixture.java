@@ -34,6 +34,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transport.RpcHandler;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ public final class StoreFixture implements AutoCloseable {
     private final List<ShardStateMachine> machines = new ArrayList<>();
 
     /** Handles calls to other nodes. Most tests make no such calls. */
-    volatile RpcStub.Calls others = (peer, method, payload, timeoutNanos, callback) -> {
+    volatile RpcSender<String> others = (peer, method, payload, timeoutNanos, callback) -> {
         throw new AssertionError("called " + peer);
     };
 

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.shared.Message;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.topic.NodeMessages;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +36,7 @@ final class SubscriptionTimeoutTest {
         node = new StoreFixture(directory).open();
         Executor threads = ForkJoinPool.commonPool();
         ChangePolls polls = new ChangePolls(node.store, threads, () -> "cluster");
-        messages = new NodeMessages("n1", node.store, polls, new NoPeers(), threads, threads);
+        messages = new NodeMessages(node.store, polls, new ReachableNodes("n1", new NoPeers()), threads, threads);
     }
 
     @AfterEach

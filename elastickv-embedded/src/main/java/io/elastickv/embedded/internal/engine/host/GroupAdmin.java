@@ -123,7 +123,7 @@ final class GroupAdmin extends AbstractClusterAdmin {
                 if (environment.await(told, deadlineNanos - environment.nanoTime()) && told.getNow(false)) {
                     break;
                 }
-                if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.QUICK.firstMillis())) {
+                if (!environment.awaitRetry(Backoff.QUICK, deadlineNanos)) {
                     throw new UnavailableException(
                             "node " + member + " has not confirmed that the upgrade is resumed; try again");
                 }

@@ -12,21 +12,18 @@ import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.time.Duration;
 import java.util.LinkedHashSet;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link io.elastickv.api.ClusterAdmin#acceptLoss}, also for other nodes. Thread-safe. */
 public final class LossAcceptance {
 
-    private static final long ATTEMPT_NANOS = 20_000_000_000L;
+    private static final RpcMethod<Answer> ACCEPT =
+            new RpcMethod<>(RpcMethods.ACCEPT_LOSS, 20_000_000_000L, ReplicaProtocol::answer);
 
     private final NodeConfig config;
     private final Environment environment;
@@ -65,7 +62,7 @@ public final class LossAcceptance {
             if (answer.state() == Answer.State.REFUSED) {
                 throw new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, answer.text());
             }
-            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.STANDARD.firstMillis())) {
+            if (!environment.awaitRetry(Backoff.STANDARD, deadlineNanos)) {
                 throw new UnavailableException("the loss was not accepted within " + timeout + ": " + answer.text());
             }
         }
@@ -77,26 +74,15 @@ public final class LossAcceptance {
         String refusals = String.join("; ", channel.refusals());
         Answer best = Answer.later("none of " + seeds + " answers" + (refusals.isEmpty() ? "" : "; " + refusals));
         for (PeerAddress seed : seeds) {
-            Answer answer = ask(seed, Math.max(1, Math.min(ATTEMPT_NANOS, deadlineNanos - environment.nanoTime())));
+            Answer answer = environment
+                    .join(ACCEPT.within(deadlineNanos - environment.nanoTime())
+                            .call(channel.rpc()::call, seed, new byte[0]))
+                    .value();
             if (answer != null && answer.state() == Answer.State.DONE) {
                 return answer;
             }
             best = answer == null ? best : answer;
         }
         return best;
-    }
-
-    private @Nullable Answer ask(PeerAddress seed, long nanos) {
-        CompletableFuture<Optional<Answer>> result = new CompletableFuture<>();
-        Consumer<ByteBuffer> onAnswer = answer -> {
-            try {
-                result.complete(Optional.of(ReplicaProtocol.answer(answer)));
-            } finally {
-                result.complete(Optional.empty());
-            }
-        };
-        RpcCallback callback = RpcCallback.of(onAnswer, failure -> result.complete(Optional.empty()));
-        channel.rpc().call(seed, RpcMethods.ACCEPT_LOSS, new byte[0], nanos, callback);
-        return environment.join(result).orElse(null);
     }
 }

@@ -97,9 +97,7 @@ public final class RecordLookups {
             try {
                 return records.update(change);
             } catch (IOException e) {
-                if (e instanceof NewerClusterException
-                        || environment.nanoTime() - deadlineNanos >= 0
-                        || !environment.pause(Backoff.SLOW.firstMillis())) {
+                if (e instanceof NewerClusterException || !environment.awaitRetry(Backoff.SLOW, deadlineNanos)) {
                     throw e;
                 }
             }

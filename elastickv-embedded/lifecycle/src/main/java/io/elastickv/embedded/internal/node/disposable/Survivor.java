@@ -16,8 +16,7 @@ import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFutures;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Survivor {
     private static final Logger LOG = LoggerFactory.getLogger(Survivor.class);
-    private static final long CALL_NANOS = 2_000_000_000L;
+    private static final RpcMethod<byte[]> SURVEY = RpcMethod.raw(RpcMethods.RECOVERY_SURVEY, 2_000_000_000L);
     private static final long FIRST_REFUSAL_NANOS = 5_000_000_000L;
     private static final int MAX_DOUBLINGS = 6;
     private static final int MAX_DISMISSED = 256;
@@ -88,15 +87,12 @@ final class Survivor {
         answer(request, own::complete);
         List<CompletableFuture<Optional<SurvivorReport>>> asked = new ArrayList<>(List.of(own));
         peers.others()
-                .forEach(node -> asked.add(RpcFutures.call(
-                                access.context().channel().rpc(),
-                                node,
-                                RpcMethods.RECOVERY_SURVEY,
-                                request.encode(),
-                                CALL_NANOS)
-                        .thenApply(answer ->
-                                answer.filter(bytes -> bytes.length > 0).map(SurvivorReport::decode))));
-        context.environment().await(CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)), CALL_NANOS);
+                .forEach(node -> asked.add(SURVEY.call(
+                                access.context().channel().rpc(), node, request.encode())
+                        .thenApply(reply ->
+                                reply.answer().filter(bytes -> bytes.length > 0).map(SurvivorReport::decode))));
+        context.environment()
+                .await(CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)), SURVEY.timeoutNanos());
         return asked.stream()
                 .flatMap(one -> one.getNow(Optional.empty()).stream())
                 .toList();
@@ -107,10 +103,7 @@ final class Survivor {
         for (String node : peers.others()) {
             if (peers.isDismissed(node)) {
                 byte[] notice = new Request(access.membership().clusterId(), dismissed, Map.of()).encode();
-                access.context()
-                        .channel()
-                        .rpc()
-                        .call(node, RpcMethods.RECOVERY_SURVEY, notice, CALL_NANOS, RpcCallback.IGNORED);
+                SURVEY.send(access.context().channel().rpc(), node, notice);
             }
         }
     }

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -9,12 +10,11 @@ import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Abandonment {
 
-    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    static final RpcMethod<Boolean> NOTICE = RpcMethod.confirmed(RpcMethods.ABANDONED_CLUSTERS, 1_000_000_000L);
     private static final long NOTIFY_MILLIS = 1_000;
     private static final byte[] NOTHING = {};
 
@@ -144,17 +144,6 @@ public final class Abandonment {
     /** Sends a notice to all connected nodes, and runs {@code then} when each has answered or timed out. */
     private void notifyPeers(List<String> clusters, Runnable then) {
         byte[] notice = new Notice(self, clusters).encode();
-        List<String> others = peers.others();
-        AtomicInteger pending = new AtomicInteger(others.size());
-        Runnable ended = () -> {
-            if (pending.decrementAndGet() == 0) {
-                then.run();
-            }
-        };
-        RpcCallback callback = RpcCallback.of(answer -> ended.run(), failure -> ended.run());
-        others.forEach(peer -> rpc.call(peer, RpcMethods.ABANDONED_CLUSTERS, notice, TIMEOUT_NANOS, callback));
-        if (others.isEmpty()) {
-            then.run();
-        }
+        Futures.ignore(NOTICE.callAll(rpc, peers.others().stream(), notice).thenRun(then), "leaving a cluster");
     }
 }

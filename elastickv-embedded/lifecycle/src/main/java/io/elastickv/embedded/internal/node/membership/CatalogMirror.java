@@ -5,9 +5,9 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -43,11 +43,6 @@ public final class CatalogMirror {
         void changed(CatalogState before, CatalogState after);
     }
 
-    /** Requests the changes after a revision from a node, normally through {@link Rpc}. */
-    interface Questions {
-        void since(String node, byte[] revision, RpcCallback callback);
-    }
-
     /** A listener, and the state from which its next notification starts. */
     private static final class Subscription {
         final Listener listener;
@@ -72,12 +67,12 @@ public final class CatalogMirror {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(CatalogMirror.class);
-    private static final long TIMEOUT_NANOS = 2_000_000_000L;
+    private static final RpcMethod<byte[]> CHANGES = RpcMethod.raw(RpcMethods.CATALOG_CHANGES, 2_000_000_000L);
     private static final int REMEMBERED = 64;
     private static final byte[] NOTHING = {};
 
     private final String self;
-    private final Questions questions;
+    private final RpcSender<String> questions;
     private final Executor notifying;
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
     private final Deque<CatalogState> former = new ArrayDeque<>();
@@ -91,11 +86,7 @@ public final class CatalogMirror {
      * @param notifying the executor for the listeners, which must run its tasks sequentially
      */
     public CatalogMirror(String self, Rpc rpc, Executor notifying) {
-        this(
-                self,
-                (node, revision, callback) ->
-                        rpc.call(node, RpcMethods.CATALOG_CHANGES, revision, TIMEOUT_NANOS, callback),
-                notifying);
+        this(self, notifying, rpc);
         rpc.register(
                 RpcMethods.CATALOG_CHANGES, (from, payload, responder) -> responder.reply(since(payload.getLong())));
     }
@@ -104,7 +95,7 @@ public final class CatalogMirror {
      * Creates an empty copy of the catalog that requests changes from other nodes through {@code questions}. Registers
      * no RPC handler.
      */
-    CatalogMirror(String self, Questions questions, Executor notifying) {
+    CatalogMirror(String self, Executor notifying, RpcSender<String> questions) {
         this.self = self;
         this.questions = questions;
         this.notifying = notifying;
@@ -186,14 +177,13 @@ public final class CatalogMirror {
         }
         byte[] request = ByteWriter.encode(out -> out.putLong(present.revision()));
         // After a failure, the next gossip message triggers a retry.
-        questions.since(
-                node, request, RpcCallback.of(answer -> apply(node, present, answer), failure -> asking.remove(node)));
+        CHANGES.call(questions, node, request, reply -> {
+            asking.remove(node);
+            reply.answer().ifPresent(bytes -> apply(node, present, bytes));
+        });
     }
 
-    private void apply(String node, CatalogState present, ByteBuffer answer) {
-        asking.remove(node);
-        byte[] bytes = new byte[answer.remaining()];
-        answer.get(bytes);
+    private void apply(String node, CatalogState present, byte[] bytes) {
         try {
             if (bytes.length > 0) {
                 CatalogDelta delta = CatalogDelta.decode(bytes);

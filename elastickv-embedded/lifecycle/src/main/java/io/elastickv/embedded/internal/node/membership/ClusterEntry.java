@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import io.elastickv.embedded.internal.transport.TransportException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -265,7 +266,7 @@ public final class ClusterEntry {
         return attempt;
     }
 
-    private Formation.Questions questions() {
+    private RpcSender<PeerAddress> questions() {
         return config.storageless() ? outsiders : channel.rpc()::call;
     }
 

@@ -1,11 +1,10 @@
 package io.elastickv.embedded.internal.node.membership;
 
-import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,14 +27,13 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
-    private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final int REPORT_EVERY_POLLS = 50;
 
     private final Hello self;
     private final @Nullable String founder;
     private final Supplier<Discovered> discovery;
     private final Predicate<ClusterLayout> left;
-    private final Formation.Questions questions;
+    private final RpcSender<PeerAddress> questions;
     private final Consumer<@Nullable ClusterLayout> outcome;
     private final Set<PeerAddress> inNoCluster = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean done = new AtomicBoolean();
@@ -52,7 +50,7 @@ final class ClusterSearch {
             @Nullable String founder,
             Supplier<Discovered> discovery,
             Predicate<ClusterLayout> left,
-            Formation.Questions questions,
+            RpcSender<PeerAddress> questions,
             Consumer<@Nullable ClusterLayout> outcome) {
         this.self = self;
         this.founder = founder;
@@ -92,9 +90,12 @@ final class ClusterSearch {
     }
 
     private void ask(PeerAddress address) {
-        RpcCallback callback =
-                RpcCallback.of(answer -> heard(address, Hello.decode(answer)), failure -> inNoCluster.remove(address));
-        questions.ask(address, RpcMethods.HELLO, self.asGuest().encode(), TIMEOUT_NANOS, callback);
+        Formation.HELLO.call(
+                questions,
+                address,
+                self.asGuest().encode(),
+                reply -> reply.answer()
+                        .ifPresentOrElse(hello -> heard(address, hello), () -> inNoCluster.remove(address)));
     }
 
     private void heard(PeerAddress address, Hello hello) {

@@ -8,9 +8,8 @@ import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -80,13 +79,7 @@ final class Formation {
      */
     static final int LISTENING_POLLS = 4;
 
-    private static final long HELLO_TIMEOUT_NANOS = 1_000_000_000L;
-
-    /** Sends an RPC to the node at an address, normally through {@link Rpc}. */
-    interface Questions {
-        /** See {@link Rpc#call(PeerAddress, int, byte[], long, RpcCallback)}. */
-        void ask(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
-    }
+    static final RpcMethod<Hello> HELLO = new RpcMethod<>(RpcMethods.HELLO, 1_000_000_000L, Hello::decode);
 
     private final Hello self;
     private final Environment environment;
@@ -99,7 +92,7 @@ final class Formation {
     private final List<PeerAddress> seeds;
     private final Supplier<List<PeerAddress>> callers;
     private final Predicate<ClusterLayout> left;
-    private final Questions questions;
+    private final RpcSender<PeerAddress> questions;
     private final Consumer<ClusterLayout> formed;
     private final Consumer<PeerAddress> removed;
     private final Consumer<String> refused;
@@ -151,7 +144,7 @@ final class Formation {
             List<PeerAddress> seeds,
             Supplier<List<PeerAddress>> callers,
             Predicate<ClusterLayout> left,
-            Questions questions,
+            RpcSender<PeerAddress> questions,
             Consumer<ClusterLayout> formed,
             Consumer<PeerAddress> removed,
             Consumer<String> refused) {
@@ -199,16 +192,12 @@ final class Formation {
     }
 
     private void ask(PeerAddress address, BiConsumer<PeerAddress, Hello> heard) {
-        Consumer<ByteBuffer> onAnswer = answer -> {
-            try {
-                heard.accept(address, Hello.decode(answer));
-            } catch (IllegalArgumentException e) {
-                LOG.warn("the answer of {} cannot be read: {}", address, e.getMessage());
-            }
-        };
         // A node that does not answer is probably not up yet. The next poll retries.
-        RpcCallback callback = RpcCallback.of(onAnswer, failure -> {});
-        questions.ask(address, RpcMethods.HELLO, helloTo(address).encode(), HELLO_TIMEOUT_NANOS, callback);
+        HELLO.call(
+                questions,
+                address,
+                helloTo(address).encode(),
+                reply -> reply.answer().ifPresent(hello -> heard.accept(address, hello)));
     }
 
     /**

@@ -7,8 +7,8 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -26,13 +26,14 @@ import org.slf4j.LoggerFactory;
 final class Joining {
 
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
-    private static final long TIMEOUT_NANOS = 5_000_000_000L;
+    private static final RpcMethod<Answer> JOIN =
+            new RpcMethod<>(RpcMethods.JOIN, 5_000_000_000L, JoinProtocol::answer);
 
     private final Supplier<Join> self;
     private final Environment environment;
     private final Supplier<List<PeerAddress>> addresses;
     private final Predicate<ClusterLayout> left;
-    private final Formation.Questions questions;
+    private final RpcSender<PeerAddress> questions;
     private final Consumer<ClusterLayout> joined;
     private final Consumer<String> refused;
     private int next;
@@ -53,7 +54,7 @@ final class Joining {
             Supplier<Join> self,
             Supplier<List<PeerAddress>> addresses,
             Predicate<ClusterLayout> left,
-            Formation.Questions questions,
+            RpcSender<PeerAddress> questions,
             Consumer<ClusterLayout> joined,
             Consumer<String> refused) {
         this.environment = environment;
@@ -85,15 +86,12 @@ final class Joining {
             asking = true;
             address = members.get(next++ % members.size());
         }
-        Consumer<ByteBuffer> onAnswer = answer -> {
-            try {
-                answered(address, JoinProtocol.answer(answer));
-            } catch (IllegalArgumentException e) {
-                again("the answer of " + address + " cannot be read: " + e.getMessage());
-            }
-        };
-        RpcCallback callback = RpcCallback.of(onAnswer, failure -> again(address + " does not answer"));
-        questions.ask(address, RpcMethods.JOIN, self.get().encode(), TIMEOUT_NANOS, callback);
+        JOIN.call(
+                questions,
+                address,
+                self.get().encode(),
+                reply -> reply.answer()
+                        .ifPresentOrElse(answer -> answered(address, answer), () -> again(reply.problem())));
         return true;
     }
 

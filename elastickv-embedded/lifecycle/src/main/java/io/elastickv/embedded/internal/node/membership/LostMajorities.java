@@ -135,7 +135,7 @@ public final class LostMajorities {
                         .map(group -> outcome(group, deadlineNanos))
                         .toList();
             }
-            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.STANDARD.firstMillis())) {
+            if (!environment.awaitRetry(Backoff.STANDARD, deadlineNanos)) {
                 throw new UnavailableException(
                         problem + ". The recovery continues in the background; repeat the request to wait for it");
             }
@@ -248,7 +248,7 @@ public final class LostMajorities {
             if (unheard.isEmpty()) {
                 return left;
             }
-            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.STANDARD.firstMillis())) {
+            if (!environment.awaitRetry(Backoff.STANDARD, deadlineNanos)) {
                 throw new UnavailableException("nodes " + unheard
                         + " do not answer, and may hold the data that seems to be lost."
                         + " Start these nodes. If their data is gone permanently, repeat the request and"

@@ -12,17 +12,16 @@ import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcReply;
 import io.elastickv.embedded.internal.transport.TransportException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +47,9 @@ public final class OtherClusters {
     private static final Logger LOG = LoggerFactory.getLogger(OtherClusters.class);
     private static final long NEW_CLUSTER_NANOS = 60_000_000_000L;
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
+    private static final RpcMethod<Hello> HELLO = new RpcMethod<>(RpcMethods.HELLO, TIMEOUT_NANOS, Hello::decode);
+    private static final RpcMethod<NodeStatus> STATUS =
+            new RpcMethod<>(RpcMethods.NODE_STATUS, TIMEOUT_NANOS, NodeStatus::decode);
 
     private final NodeConfig config;
     private final NodeDirectory directory;
@@ -166,11 +168,11 @@ public final class OtherClusters {
         try (NodeChannel channel = config.environment().newChannel(guest, new NoOpListener())) {
             channel.start();
             byte[] question = self.asGuest().encode();
-            Hello hello = await(call(channel, stranger, RpcMethods.HELLO, question, Hello::decode));
-            ClusterLayout other = hello.layout();
+            Hello hello = await(HELLO.call(channel.rpc()::call, stranger, question));
+            ClusterLayout other = hello == null ? null : hello.layout();
             if (other != null && directory.hasLeft(other)) {
                 byte[] notice = abandonment.noticeOf(other);
-                await(call(channel, stranger, RpcMethods.ABANDONED_CLUSTERS, notice, answer -> true));
+                await(Abandonment.NOTICE.call(channel.rpc()::call, stranger, notice));
                 return null;
             }
             return other != null
@@ -178,12 +180,16 @@ public final class OtherClusters {
                             && (discovered || isServing(channel, self, other))
                     ? hello
                     : null;
-        } catch (TransportException | ExecutionException | TimeoutException e) {
-            LOG.debug("node {}: the node at {} did not answer a hello request", config.name(), stranger, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        } catch (TransportException e) {
+            LOG.debug("node {}: the node at {} cannot be asked about its cluster", config.name(), stranger, e);
+            return null;
         }
-        return null;
+    }
+
+    private <T> @Nullable T await(CompletableFuture<RpcReply<T>> reply) {
+        return config.environment().await(reply, 2 * TIMEOUT_NANOS)
+                ? reply.join().value()
+                : null;
     }
 
     /**
@@ -194,7 +200,7 @@ public final class OtherClusters {
      * address may now belong to a node of the local cluster. Each answer therefore must identify its sender's data
      * directory, and counts only if that ID belongs to a member of {@code other}.
      */
-    private boolean isServing(NodeChannel channel, Hello self, ClusterLayout other) throws InterruptedException {
+    private boolean isServing(NodeChannel channel, Hello self, ClusterLayout other) {
         byte[] question = new NodeStatus(
                         self.address().toString(),
                         "",
@@ -210,43 +216,15 @@ public final class OtherClusters {
                         "",
                         null)
                 .encode();
-        List<CompletableFuture<NodeStatus>> answers = other.members().stream()
+        List<CompletableFuture<RpcReply<NodeStatus>>> answers = other.members().stream()
                 .filter(member -> !member.isAt(self.address()))
-                .map(member -> call(
-                        channel,
-                        PeerAddress.parse(member.address()),
-                        RpcMethods.NODE_STATUS,
-                        question,
-                        NodeStatus::decode))
+                .map(member -> STATUS.call(channel.rpc()::call, PeerAddress.parse(member.address()), question))
                 .toList();
-        for (CompletableFuture<NodeStatus> answer : answers) {
-            try {
-                NodeStatus status = await(answer);
-                boolean isMember = other.members().stream()
-                        .anyMatch(member -> status.nodeId().equals(other.nodeIdOf(member.name())));
-                if (isMember && status.shards().values().stream().anyMatch(NodeStatus.Shard::leads)) {
-                    return true;
-                }
-            } catch (ExecutionException | TimeoutException e) {
-                LOG.debug("a member of the cluster {} does not answer", other.clusterIdText(), e);
-            }
-        }
-        return false;
-    }
-
-    private <T> T await(CompletableFuture<T> answer) throws InterruptedException, ExecutionException, TimeoutException {
-        return config.environment().get(answer, 2 * TIMEOUT_NANOS);
-    }
-
-    private static <T> CompletableFuture<T> call(
-            NodeChannel channel, PeerAddress address, int method, byte[] question, Function<ByteBuffer, T> decoding) {
-        CompletableFuture<ByteBuffer> reply = new CompletableFuture<>();
-        // The reply is valid only during the callback, so the decoding is attached before the request is sent.
-        CompletableFuture<T> answer = reply.thenApply(decoding);
-        RpcCallback callback = RpcCallback.of(
-                reply::complete, failure -> reply.completeExceptionally(new IllegalStateException(failure.toString())));
-        channel.rpc().call(address, method, question, TIMEOUT_NANOS, callback);
-        return answer;
+        return answers.stream()
+                .flatMap(answer -> Stream.ofNullable(await(answer)))
+                .filter(status -> other.members().stream()
+                        .anyMatch(member -> status.nodeId().equals(other.nodeIdOf(member.name()))))
+                .anyMatch(status -> status.shards().values().stream().anyMatch(NodeStatus.Shard::leads));
     }
 
     private static final class NoOpListener implements ChannelListener {

@@ -4,6 +4,8 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -14,35 +16,43 @@ import java.util.stream.Collectors;
  * Passes on the hellos of a storage-less node, and asks each node that answers without a cluster for the reason. Such a
  * node may be waiting for an operator, who would otherwise learn only that no cluster was found. Thread-safe.
  */
-final class OutsiderReasons implements Formation.Questions {
+final class OutsiderReasons implements RpcSender<PeerAddress> {
 
     private static final int MAX_REASONS = 3;
+    private static final RpcMethod<String> WHY = new RpcMethod<>(
+            RpcMethods.WHY_OUTSIDE,
+            Formation.HELLO.timeoutNanos(),
+            answer -> StandardCharsets.UTF_8.decode(answer).toString());
 
     /** Stands in for the answer of release 0.5.0, which cannot give a reason. */
     private static final String UNKNOWN = "it is in no cluster yet, and its log gives the reason";
 
-    private final Formation.Questions questions;
+    private final RpcSender<PeerAddress> questions;
     private final Map<PeerAddress, String> reasons = new LinkedHashMap<>();
 
-    OutsiderReasons(Formation.Questions questions) {
+    OutsiderReasons(RpcSender<PeerAddress> questions) {
         this.questions = questions;
     }
 
     @Override
-    public void ask(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+    public void call(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         RpcCallback inspecting = RpcCallback.of(
                 answer -> {
                     boolean outside = lacksCluster(answer.duplicate());
                     callback.success(answer);
                     if (outside) {
-                        askWhy(address, timeoutNanos);
+                        WHY.call(
+                                questions,
+                                address,
+                                new byte[0],
+                                reply -> note(address, reply.answer().orElse(UNKNOWN)));
                     }
                 },
                 failure -> {
                     forget(address);
                     callback.failure(failure);
                 });
-        questions.ask(address, method, payload, timeoutNanos, method == RpcMethods.HELLO ? inspecting : callback);
+        questions.call(address, method, payload, timeoutNanos, method == RpcMethods.HELLO ? inspecting : callback);
     }
 
     private static boolean lacksCluster(ByteBuffer hello) {
@@ -51,13 +61,6 @@ final class OutsiderReasons implements Formation.Questions {
         } catch (IllegalArgumentException e) {
             return false; // The sender of the hello reports the malformed answer.
         }
-    }
-
-    private void askWhy(PeerAddress address, long timeoutNanos) {
-        RpcCallback callback = RpcCallback.of(
-                answer -> note(address, StandardCharsets.UTF_8.decode(answer).toString()),
-                failure -> note(address, UNKNOWN));
-        questions.ask(address, RpcMethods.WHY_OUTSIDE, new byte[0], timeoutNanos, callback);
     }
 
     private synchronized void note(PeerAddress address, String reason) {

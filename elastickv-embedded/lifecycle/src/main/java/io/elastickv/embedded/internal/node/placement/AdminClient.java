@@ -14,12 +14,11 @@ import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcReply;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdminClient {
 
-    private static final long ATTEMPT_NANOS = 3_000_000_000L;
+    private static final RpcMethod<Answer> ADMIN =
+            new RpcMethod<>(RpcMethods.ADMIN, 3_000_000_000L, AdminProtocol::answer);
 
     private final String self;
     private final Environment environment;
@@ -72,7 +72,7 @@ final class AdminClient {
                     case NO_LEADER -> problem = "the catalog's leader has changed, and the new leader is not known yet";
                 }
             }
-            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.QUICK.firstMillis())) {
+            if (!environment.awaitRetry(Backoff.QUICK, deadlineNanos)) {
                 throw new UnavailableException("node " + self + ": " + problem);
             }
         }
@@ -86,25 +86,10 @@ final class AdminClient {
         if (leader == null) {
             return null;
         }
-        long nanos = Math.max(1, Math.min(deadlineNanos - environment.nanoTime(), ATTEMPT_NANOS));
-        CompletableFuture<Answer> future = leader.equals(self) ? here.apply(request) : call(leader, request, nanos);
-        try {
-            return environment.get(future, nanos);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return null;
-        } catch (ExecutionException | TimeoutException e) {
-            return null;
-        }
-    }
-
-    private CompletableFuture<Answer> call(String leader, Request request, long nanos) {
-        CompletableFuture<ByteBuffer> future = new CompletableFuture<>();
-        // Attach the decoder before the call, because the buffer is valid only during the callback.
-        CompletableFuture<Answer> answer = future.thenApply(AdminProtocol::answer);
-        RpcCallback callback = RpcCallback.of(
-                future::complete, failure -> future.completeExceptionally(new IllegalStateException(failure.name())));
-        rpc.call(leader, RpcMethods.ADMIN, request.encode(), nanos, callback);
-        return answer;
+        RpcMethod<Answer> method = ADMIN.within(deadlineNanos - environment.nanoTime());
+        CompletableFuture<Optional<Answer>> answer = leader.equals(self)
+                ? here.apply(request).thenApply(Optional::of)
+                : method.call(rpc, leader, request.encode()).thenApply(RpcReply::answer);
+        return environment.await(answer, method.timeoutNanos()) ? answer.join().orElse(null) : null;
     }
 }

@@ -16,7 +16,7 @@ import io.elastickv.embedded.internal.placement.plan.model.Loads;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,8 @@ final class Reports {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
 
-    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final RpcMethod<Boolean> MEMORY = RpcMethod.confirmed(RpcMethods.MEMORY_REPORT, 1_000_000_000L);
+    private static final RpcMethod<Boolean> LOAD = RpcMethod.confirmed(RpcMethods.LOAD_REPORT, 1_000_000_000L);
     private static final byte[] NOTHING = {};
 
     private final String self;
@@ -106,8 +107,8 @@ final class Reports {
             return;
         }
         // A lost report needs no retry, because the next report replaces it.
-        rpc.call(leader, RpcMethods.MEMORY_REPORT, memoryReport.encode(), TIMEOUT_NANOS, RpcCallback.IGNORED);
-        rpc.call(leader, RpcMethods.LOAD_REPORT, LoadReportCodec.encode(report), TIMEOUT_NANOS, RpcCallback.IGNORED);
+        MEMORY.send(rpc, leader, memoryReport.encode());
+        LOAD.send(rpc, leader, LoadReportCodec.encode(report));
     }
 
     /**

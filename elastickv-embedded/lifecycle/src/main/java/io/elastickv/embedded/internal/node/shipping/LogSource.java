@@ -28,7 +28,7 @@ import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public final class LogSource implements ShippingGate.Policy {
     /** The attribute of a node whose last survey has said that the log cannot be restored without a new base. */
     public static final String AWAITS_BASE = "elastickv.awaits-base";
 
-    private static final long CALL_NANOS = 1_000_000_000L;
+    private static final RpcMethod<Boolean> OFFER = RpcMethod.confirmed(RpcMethods.LOG_OFFER, 1_000_000_000L);
     private static final byte[] NOTHING = {};
 
     private final NodeContext context;
@@ -144,14 +144,7 @@ public final class LogSource implements ShippingGate.Policy {
         if (local != null) {
             local.add(context.config().name(), offer);
         } else if (remote != null) {
-            context.channel()
-                    .rpc()
-                    .call(
-                            remote,
-                            RpcMethods.LOG_OFFER,
-                            ShippingProtocol.encodeOffer(offer),
-                            CALL_NANOS,
-                            RpcCallback.IGNORED);
+            OFFER.send(context.channel().rpc(), remote, ShippingProtocol.encodeOffer(offer));
         }
     }
 

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.shipping;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.shipping.stored.IoTasks;
 import io.elastickv.embedded.internal.node.shipping.stored.ShippedLogWriter;
-import io.elastickv.embedded.internal.transport.RpcFutures;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class ShipperHandOver {
     /** How long others wait for a shipper that stores its last cuts. */
     static final long LAST_CUTS_NANOS = 2_000_000_000L;
+
+    private static final RpcMethod<Boolean> HAND_OVER = RpcMethod.confirmed(RpcMethods.LOG_HAND_OVER, LAST_CUTS_NANOS);
 
     /** The interval is shorter than a round's, because a cut fails while a leadership moves. */
     private static final long CUT_NANOS = 200_000_000L;
@@ -49,8 +51,7 @@ final class ShipperHandOver {
             return fence();
         }
         if (sources.reachable().contains(node)) {
-            cutUntil(RpcFutures.call(
-                    task.context().channel().rpc(), node, RpcMethods.LOG_HAND_OVER, new byte[0], LAST_CUTS_NANOS));
+            cutUntil(HAND_OVER.call(task.context().channel().rpc(), node, new byte[0]));
         }
         if (!wanted.getAsBoolean() || Thread.currentThread().isInterrupted()) {
             throw new IOException("the node has lost the task of shipping");

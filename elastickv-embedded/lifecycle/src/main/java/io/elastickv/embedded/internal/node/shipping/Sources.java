@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.shipping;
 
-import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
@@ -13,9 +12,8 @@ import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Shipped;
 import io.elastickv.embedded.internal.node.shipping.ShippingProtocol.Survey;
 import io.elastickv.embedded.internal.node.shipping.stored.Position;
 import io.elastickv.embedded.internal.raft.EntryId;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFutures;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcReply;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,13 +23,17 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Sends the shipping node's requests to the {@link LogSource} of each data node. Thread-safe. */
 final class Sources {
     private static final long READ_NANOS = 2_000_000_000L;
+    private static final RpcMethod<NodeReport> SURVEY = new RpcMethod<>(
+            RpcMethods.LOG_SURVEY, Long.MAX_VALUE, answer -> ShippingProtocol.decode(answer, NodeReport::read));
+    private static final RpcMethod<Chunk> READ =
+            new RpcMethod<>(RpcMethods.LOG_READ, READ_NANOS, answer -> ShippingProtocol.decode(answer, Chunk::read));
+    private static final RpcMethod<Boolean> SHIPPED = RpcMethod.confirmed(RpcMethods.LOG_SHIPPED, READ_NANOS);
 
     /** Most surveys have all answers after this time, and then need to be evaluated only once. */
     private static final long PROMPT_NANOS = 2_000_000L;
@@ -79,7 +81,7 @@ final class Sources {
                 node,
                 node.equals(self)
                         ? here(answer -> local.survey(survey, answer))
-                        : call(node, RpcMethods.LOG_SURVEY, survey, nanos, NodeReport::read)));
+                        : call(SURVEY.within(nanos), node, survey)));
         long deadlineNanos = environment.nanoTime() + nanos;
         environment.await(CompletableFuture.allOf(pending(asked)), PROMPT_NANOS);
         while (true) {
@@ -106,9 +108,8 @@ final class Sources {
 
     /** Starts a read, and returns a supplier that waits for the result. The chunk is empty if no answer arrives. */
     Supplier<Chunk> read(String node, Read request) {
-        CompletableFuture<Optional<Chunk>> chunk = node.equals(self)
-                ? here(answer -> local.read(request, answer))
-                : call(node, RpcMethods.LOG_READ, request, READ_NANOS, Chunk::read);
+        CompletableFuture<Optional<Chunk>> chunk =
+                node.equals(self) ? here(answer -> local.read(request, answer)) : call(READ, node, request);
         return () -> {
             environment.await(chunk, READ_NANOS);
             return chunk.getNow(Optional.empty()).orElseGet(() -> Chunk.empty(request, false));
@@ -121,14 +122,7 @@ final class Sources {
             if (node.equals(self)) {
                 local.shipped(shipped);
             } else {
-                context.channel()
-                        .rpc()
-                        .call(
-                                node,
-                                RpcMethods.LOG_SHIPPED,
-                                ShippingProtocol.encode(shipped),
-                                READ_NANOS,
-                                RpcCallback.IGNORED);
+                SHIPPED.send(context.channel().rpc(), node, ShippingProtocol.encode(shipped));
             }
         }
     }
@@ -139,9 +133,8 @@ final class Sources {
         return result;
     }
 
-    private <T> CompletableFuture<Optional<T>> call(
-            String node, int method, Writable request, long nanos, Function<ByteReader, T> fields) {
-        return RpcFutures.call(context.channel().rpc(), node, method, ShippingProtocol.encode(request), nanos)
-                .thenApply(answer -> answer.map(bytes -> ShippingProtocol.decode(ByteBuffer.wrap(bytes), fields)));
+    private <T> CompletableFuture<Optional<T>> call(RpcMethod<T> method, String node, Writable request) {
+        return method.call(context.channel().rpc(), node, ShippingProtocol.encode(request))
+                .thenApply(RpcReply::answer);
     }
 }

@@ -20,7 +20,8 @@ class CatalogMirrorTest {
 
     private final List<Runnable> notifying = new ArrayList<>();
     private final List<String> told = new ArrayList<>();
-    private final CatalogMirror mirror = new CatalogMirror("n1", (node, request, callback) -> {}, notifying::add);
+    private final CatalogMirror mirror =
+            new CatalogMirror("n1", notifying::add, (node, method, request, nanos, callback) -> {});
 
     private void runAll() {
         List.copyOf(notifying).forEach(Runnable::run);

@@ -59,7 +59,7 @@ class JoiningTest {
         joining.poll();
         assertThat(asked).as("one at a time").containsExactly("h:1");
         pending.remove(0).failure(RpcFailure.NO_ANSWER);
-        assertThat(joining.problem()).isEqualTo("h:1 does not answer");
+        assertThat(joining.problem()).isEqualTo("node h:1 does not answer");
         joining.poll();
         answer(State.LATER, "not yet");
         assertThat(joining.problem()).isEqualTo("h:2 answered: not yet");

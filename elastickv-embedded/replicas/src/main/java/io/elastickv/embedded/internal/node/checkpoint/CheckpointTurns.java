@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcFutures;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -17,7 +17,8 @@ import java.util.function.LongSupplier;
  * the same time, the node with the lower name goes first. A node that does not answer counts as not busy.
  */
 final class CheckpointTurns {
-    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final RpcMethod<Boolean> IS_FREE =
+            new RpcMethod<>(RpcMethods.CHECKPOINT_TURN, 1_000_000_000L, answer -> !answer.hasRemaining());
     private static final long RETRY_NANOS = 500_000_000L;
 
     /** A turn that the node has not used within this time has expired. */
@@ -109,9 +110,8 @@ final class CheckpointTurns {
             asked = others;
         }
         Futures.consume(
-                Futures.all(others.stream()
-                        .map(node -> RpcFutures.call(rpc, node, RpcMethods.CHECKPOINT_TURN, FREE, TIMEOUT_NANOS))),
-                answers -> answered(answers.stream().allMatch(answer -> answer.orElse(FREE).length == 0)),
+                IS_FREE.callAll(rpc, others.stream(), FREE),
+                answers -> answered(!answers.contains(false)),
                 failure -> answered(true));
         return false;
     }

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.MemberId;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FetchSource {
     private static final long REPORT_NANOS = 1_000_000_000L;
+    private static final RpcMethod<Boolean> REPORT = RpcMethod.confirmed(RpcMethods.SNAPSHOT_PROGRESS, REPORT_NANOS);
     private static final int LAST_REPORT_ATTEMPTS = 10;
 
     /** A follower that has sent part of a snapshot gets this many chances to resume, within the time below. */
@@ -102,11 +103,10 @@ final class FetchSource {
             target = leader;
             progress = latest;
         }
-        RpcCallback callback = RpcCallback.of(answer -> {}, failure -> {
-            if (progress.isComplete() && attempt < LAST_REPORT_ATTEMPTS) {
+        REPORT.call(host.calls, target, progress.encode(), reply -> {
+            if (reply.failure() != null && progress.isComplete() && attempt < LAST_REPORT_ATTEMPTS) {
                 host.timer.after(REPORT_NANOS, () -> send(attempt + 1));
             }
         });
-        host.calls.call(target, RpcMethods.SNAPSHOT_PROGRESS, progress.encode(), REPORT_NANOS, callback);
     }
 }

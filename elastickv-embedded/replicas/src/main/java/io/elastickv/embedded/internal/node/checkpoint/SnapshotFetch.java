@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
-import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
@@ -10,7 +9,8 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedExcept
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint.Piece;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -43,9 +43,9 @@ final class SnapshotFetch {
     /** Table files cost almost no processor time, so the round trips between busy nodes limit their transfer. */
     private static final int DATABASE_WINDOW_CHUNKS = 8;
 
-    private static final long OPEN_TIMEOUT_NANOS = 5_000_000_000L;
-    private static final long READ_TIMEOUT_NANOS = 10_000_000_000L;
-    private static final long CLOSE_TIMEOUT_NANOS = 1_000_000_000L;
+    private static final RpcMethod<byte[]> OPEN = RpcMethod.raw(RpcMethods.SNAPSHOT_OPEN, 5_000_000_000L);
+    private static final RpcMethod<byte[]> READ = RpcMethod.raw(RpcMethods.SNAPSHOT_READ, 10_000_000_000L);
+    private static final RpcMethod<Boolean> CLOSE = RpcMethod.confirmed(RpcMethods.SNAPSHOT_CLOSE, 1_000_000_000L);
     private static final long LATER_NANOS = 50_000_000L;
     private static final long REOPEN_NANOS = 200_000_000L;
     private static final long ABORT_NANOS = 20_000_000_000L;
@@ -151,15 +151,12 @@ final class SnapshotFetch {
             request = source.nextRequest(
                     group, leastIndex, part == null ? -1 : part.manifest().index());
         }
-        RpcCallback answered = answerFrom(node, number, bytes -> opened(number, node, bytes));
-        host.calls.call(node, RpcMethods.SNAPSHOT_OPEN, request.encode(), OPEN_TIMEOUT_NANOS, answered);
+        OPEN.call(host.calls, node, request.encode(), orReopen(number, bytes -> opened(number, node, bytes)));
     }
 
-    /** Returns a callback that passes on a copy of the answer, or reopens the transfer if there is no answer. */
-    private RpcCallback answerFrom(String node, int number, Consumer<byte[]> next) {
-        return RpcCallback.of(
-                answer -> next.accept(ByteReader.from(answer).getRest()),
-                failure -> reopen(number, "node " + node + " cannot be reached (" + failure + ")"));
+    /** Returns a callback that passes on the answer, or reopens the transfer if there is no answer. */
+    private Consumer<RpcReply<byte[]>> orReopen(int number, Consumer<byte[]> next) {
+        return reply -> reply.answer().ifPresentOrElse(next, () -> reopen(number, reply.problem()));
     }
 
     private void opened(int number, String node, byte[] answer) {
@@ -314,7 +311,7 @@ final class SnapshotFetch {
 
     private void read(int number, String node, long from, Piece piece) {
         byte[] request = new SnapshotProtocol.Read(from, piece.file(), piece.offset(), piece.length()).encode();
-        host.calls.call(node, RpcMethods.SNAPSHOT_READ, request, READ_TIMEOUT_NANOS, answerFrom(node, number, bytes -> {
+        READ.call(host.calls, node, request, orReopen(number, bytes -> {
             if (bytes.length == piece.length() + 1 && bytes[0] == SnapshotProtocol.OK) {
                 background(() -> take(number, piece, bytes));
             } else {
@@ -436,7 +433,7 @@ final class SnapshotFetch {
         byte[] request = new SnapshotProtocol.Close(done, cameDamaged).encode();
         // A failure is harmless. The node that sent the snapshot releases the checkpoint's files anyway after a period
         // without requests.
-        host.calls.call(node, RpcMethods.SNAPSHOT_CLOSE, request, CLOSE_TIMEOUT_NANOS, RpcCallback.IGNORED);
+        CLOSE.send(host.calls, node, request);
     }
 
     private record Received(CheckpointManifest manifest, long bytes) {}

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.FetchCallback;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -16,14 +16,7 @@ public final class SnapshotFetcher {
      */
     private static final int MAX_RUNNING = 2;
 
-    /** Sends RPCs to other nodes without blocking. */
-    @FunctionalInterface
-    public interface Calls {
-        /** See {@code Rpc.call}. */
-        void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
-    }
-
-    final Calls calls;
+    final RpcSender<String> calls;
     final Timer timer;
     final LongSupplier nanos;
     final SnapshotMemory memory;
@@ -38,7 +31,7 @@ public final class SnapshotFetcher {
      * @param direct returns whether snapshots may come from followers, and as the files of a database
      */
     public SnapshotFetcher(
-            Calls calls, Timer timer, LongSupplier nanos, SnapshotMemory memory, BooleanSupplier direct) {
+            RpcSender<String> calls, Timer timer, LongSupplier nanos, SnapshotMemory memory, BooleanSupplier direct) {
         this.direct = direct;
         this.memory = memory;
         this.calls = calls;

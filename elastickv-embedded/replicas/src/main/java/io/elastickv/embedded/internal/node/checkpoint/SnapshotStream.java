@@ -11,8 +11,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.MalformedCheckpointException;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFutures;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -27,6 +26,9 @@ public final class SnapshotStream extends InputStream {
     private static final int CHUNK_BYTES = 512 << 10;
     private static final int VERIFIED_BYTES = 64 << 10;
     private static final long CALL_NANOS = 10_000_000_000L;
+    private static final RpcMethod<byte[]> OPEN = RpcMethod.raw(RpcMethods.SNAPSHOT_OPEN, CALL_NANOS);
+    private static final RpcMethod<byte[]> READ = RpcMethod.raw(RpcMethods.SNAPSHOT_READ, CALL_NANOS);
+    private static final RpcMethod<Boolean> CLOSE = RpcMethod.confirmed(RpcMethods.SNAPSHOT_CLOSE, CALL_NANOS);
 
     private final Environment environment;
     private final Rpc rpc;
@@ -58,7 +60,8 @@ public final class SnapshotStream extends InputStream {
             Environment environment, Rpc rpc, String node, int group, long leastIndex) {
         byte[] request = new SnapshotProtocol.Open(group, leastIndex, SnapshotProtocol.Open.FOR_BASE).encode();
         return environment
-                .join(RpcFutures.call(rpc, node, RpcMethods.SNAPSHOT_OPEN, request, CALL_NANOS))
+                .join(OPEN.call(rpc, node, request))
+                .answer()
                 .filter(answer -> answer[0] == SnapshotProtocol.OK)
                 .map(answer -> new SnapshotStream(
                         environment,
@@ -153,9 +156,8 @@ public final class SnapshotStream extends InputStream {
         CheckpointFile current = manifest.files().get(file);
         int count = (int) Math.min(CHUNK_BYTES, current.length() - offset);
         byte[] request = new SnapshotProtocol.Read(lease, file, offset, count).encode();
-        byte[] answer = environment
-                .join(RpcFutures.call(rpc, node, RpcMethods.SNAPSHOT_READ, request, CALL_NANOS))
-                .orElse(new byte[] {SnapshotProtocol.GONE});
+        byte[] answer =
+                environment.join(READ.call(rpc, node, request)).answer().orElse(new byte[] {SnapshotProtocol.GONE});
         damaged = answer[0] == SnapshotProtocol.FAILED;
         if (answer[0] != SnapshotProtocol.OK) {
             throw new IOException(
@@ -179,11 +181,6 @@ public final class SnapshotStream extends InputStream {
 
     @Override
     public void close() {
-        rpc.call(
-                node,
-                RpcMethods.SNAPSHOT_CLOSE,
-                new SnapshotProtocol.Close(lease, damaged).encode(),
-                CALL_NANOS,
-                RpcCallback.IGNORED);
+        CLOSE.send(rpc, node, new SnapshotProtocol.Close(lease, damaged).encode());
     }
 }

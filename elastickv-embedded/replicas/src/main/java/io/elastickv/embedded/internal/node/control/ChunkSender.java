@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,13 +56,13 @@ final class ChunkSender {
      */
     private static final int ATTEMPT_BITS = 24;
 
-    private final ReplicaChanges.Calls calls;
+    private final RpcSender<String> calls;
     private final Later later;
     private final SlotMoves.Sizes sizes;
     private final ClusterVersion version;
     private final AtomicLong attempts = new AtomicLong();
 
-    ChunkSender(ReplicaChanges.Calls calls, Later later, SlotMoves.Sizes sizes, ClusterVersion version) {
+    ChunkSender(RpcSender<String> calls, Later later, SlotMoves.Sizes sizes, ClusterVersion version) {
         this.calls = calls;
         this.later = later;
         this.sizes = sizes;

@@ -8,17 +8,15 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
-import java.io.IOException;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcReply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,26 +110,17 @@ public class ControlClient {
      * null if the node does not respond in that time.
      */
     public byte @Nullable [] ask(String node, int method, byte[] request, long deadlineNanos) {
-        CompletableFuture<byte[]> future = new CompletableFuture<>();
-        long nanos = Math.max(1, Math.min(deadlineNanos - environment.nanoTime(), 1_000_000_000L));
+        RpcMethod<byte[]> call = RpcMethod.raw(method, 1_000_000_000L).within(deadlineNanos - environment.nanoTime());
         RpcHandler handler = localHandler(node, method);
+        CompletableFuture<Optional<byte[]>> answer;
         if (handler != null) {
-            Responder responder = Responders.to(future);
-            handler.handle(node, ByteBuffer.wrap(request), responder);
+            CompletableFuture<byte[]> local = new CompletableFuture<>();
+            handler.handle(node, ByteBuffer.wrap(request), Responders.to(local));
+            answer = local.thenApply(Optional::of);
         } else {
-            RpcCallback callback = RpcCallback.of(
-                    answer -> future.complete(ByteReader.from(answer).getRest()),
-                    failure -> future.completeExceptionally(new IOException(failure.name())));
-            rpc.call(node, method, request, nanos, callback);
+            answer = call.call(rpc, node, request).thenApply(RpcReply::answer);
         }
-        try {
-            return environment.get(future, nanos);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return null;
-        } catch (ExecutionException | TimeoutException e) {
-            return null; // The caller retries until its deadline.
-        }
+        return environment.await(answer, call.timeoutNanos()) ? answer.join().orElse(null) : null;
     }
 
     public final Environment environment() {

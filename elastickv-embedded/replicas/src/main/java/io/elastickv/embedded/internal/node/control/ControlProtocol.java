@@ -18,8 +18,8 @@ import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.transport.Responder;
-import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControlProtocol extends ControlClient {
 
-    private static final long APPLIED_TIMEOUT_NANOS = 500_000_000L;
+    private static final RpcMethod<Long> APPLIED_INDEX = new RpcMethod<>(
+            RpcMethods.APPLIED_INDEX, 500_000_000L, answer -> answer.remaining() == Long.BYTES ? answer.getLong() : -1);
     private static final byte[] NO = {0};
     private static final byte[] YES = {1};
     private static final byte[] NOTHING = {};
@@ -262,14 +263,11 @@ public final class ControlProtocol extends ControlClient {
         // leader cannot serve requests until it has applied its log. The current leader knows only which entries the
         // successor has stored, not which entries the successor has applied.
         byte[] request = ByteWriter.encode(out -> out.putInt(shard.groupId()));
-        Consumer<ByteBuffer> transfer = answer -> {
-            long applied = answer.remaining() == Long.BYTES ? answer.getLong() : -1;
-            shard.loop()
-                    .executeUnlessEnded(
-                            () -> responder.reply(shard.group().leadership().transferTo(target, applied) ? YES : NO));
-        };
-        RpcCallback callback = RpcCallback.of(transfer, failure -> responder.reply(NO));
-        rpc.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, callback);
+        Consumer<Long> transfer = applied -> shard.loop()
+                .executeUnlessEnded(
+                        () -> responder.reply(shard.group().leadership().transferTo(target, applied) ? YES : NO));
+        APPLIED_INDEX.call(
+                rpc, target, request, reply -> reply.answer().ifPresentOrElse(transfer, () -> responder.reply(NO)));
     }
 
     private void onApplied(String from, ByteBuffer payload, Responder responder) {

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.LocalGroups;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
 
 /**
  * Announces to the other nodes that this node is closing. The announcement is sent before this node hands over its Raft
@@ -17,7 +17,7 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
  */
 public final class Departure {
 
-    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final RpcMethod<Boolean> LEAVING = RpcMethod.confirmed(RpcMethods.LEAVING, 1_000_000_000L);
     private static final byte[] NOTHING = {};
 
     private final Peers peers;
@@ -42,7 +42,7 @@ public final class Departure {
         for (String peer : peers.others()) {
             // A peer that misses the announcement either does not support it, or will soon notice by itself that this
             // node has closed.
-            rpc.call(peer, RpcMethods.LEAVING, NOTHING, TIMEOUT_NANOS, RpcCallback.IGNORED);
+            LEAVING.send(rpc, peer, NOTHING);
         }
     }
 }

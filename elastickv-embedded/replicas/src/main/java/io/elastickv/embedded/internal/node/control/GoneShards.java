@@ -2,7 +2,8 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,11 +22,11 @@ import org.slf4j.LoggerFactory;
 public final class GoneShards {
 
     private static final Logger LOG = LoggerFactory.getLogger(GoneShards.class);
-    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final RpcMethod<Boolean> REMOVE = RpcMethod.confirmed(RpcMethods.REMOVE_REPLICA, 1_000_000_000L);
 
     private final String self;
     private final IntPredicate goneForGood;
-    private final ReplicaChanges.Calls calls;
+    private final RpcSender<String> calls;
 
     /**
      * Creates an instance.
@@ -33,7 +34,7 @@ public final class GoneShards {
      * @param goneForGood tests whether, as far as this node knows, a shard owns no slots and never will again; must be
      *     thread-safe
      */
-    public GoneShards(String self, IntPredicate goneForGood, ReplicaChanges.Calls calls) {
+    public GoneShards(String self, IntPredicate goneForGood, RpcSender<String> calls) {
         this.self = self;
         this.goneForGood = goneForGood;
         this.calls = calls;
@@ -50,6 +51,6 @@ public final class GoneShards {
         LOG.debug("node {}: node {} still has a replica of shard {}, which was merged away", self, node, shard);
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         // The node either deletes the replica or reports it again.
-        calls.call(node, RpcMethods.REMOVE_REPLICA, request, TIMEOUT_NANOS, RpcCallback.IGNORED);
+        REMOVE.send(calls, node, request);
     }
 }

@@ -13,8 +13,8 @@ import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryReservations implements ReplicaChanges.Admission {
 
-    private static final long TIMEOUT_NANOS = 5_000_000_000L;
+    private static final RpcMethod<Answer> RESERVE =
+            new RpcMethod<>(RpcMethods.RESERVE_MEMORY, 5_000_000_000L, MemoryReservations::decodeAnswer);
 
     /** How long a reservation waits for its replica to be created. */
     private static final long UNUSED_NANOS = 10_000_000_000L;
@@ -59,7 +60,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     private final String self;
     private final Map<Integer, ShardHost> hosts;
     private final Supplier<MemoryRoom> room;
-    private final ReplicaChanges.Calls calls;
+    private final RpcSender<String> calls;
     private final LongSupplier nanos;
     private final ReplicaFootprints footprints = new ReplicaFootprints();
     private final Map<Integer, Reservation> reservations = new HashMap<>();
@@ -74,7 +75,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
             String self,
             Map<Integer, ShardHost> hosts,
             Supplier<MemoryRoom> room,
-            ReplicaChanges.Calls calls,
+            RpcSender<String> calls,
             LongSupplier nanos) {
         this.self = self;
         this.hosts = hosts;
@@ -125,7 +126,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
      * For a replica that has already caught up with its leader, the node only checks that enough memory is free.
      */
     static void request(
-            ReplicaChanges.Calls calls,
+            RpcSender<String> calls,
             String node,
             int shard,
             boolean restores,
@@ -133,22 +134,18 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
             Consumer<Answer> outcome) {
         byte[] request = ByteWriter.encode(
                 out -> MemoryReport.write(footprint, out.putInt(shard).putBoolean(restores)));
-        RpcCallback callback = RpcCallback.of(answer -> outcome.accept(decodeAnswer(node, answer)), failure -> {
-            // Treat the failure NOT_SENT as a granted reservation. NOT_SENT is reported if the node has no handler
-            // for this request. Such a node runs an earlier release, which accepts every replica.
-            outcome.accept(
-                    failure == RpcFailure.NOT_SENT ? Answer.DONE : Answer.later("node " + node + " does not answer"));
-        });
-        calls.call(node, RpcMethods.RESERVE_MEMORY, request, TIMEOUT_NANOS, callback);
+        // A node without a handler for this request runs an earlier release, which accepts every replica.
+        RESERVE.call(
+                calls,
+                node,
+                request,
+                reply -> outcome.accept(reply.answer()
+                        .orElseGet(() -> reply.wasNotSent() ? Answer.DONE : Answer.later(reply.problem()))));
     }
 
-    private static Answer decodeAnswer(String node, ByteBuffer answer) {
-        try {
-            String refusal = ByteReader.decodeNext("an answer about memory", answer, ByteReader::getText);
-            return refusal.isEmpty() ? Answer.DONE : Answer.refused(refusal);
-        } catch (IllegalArgumentException e) {
-            return Answer.later("the answer of node " + node + " cannot be read: " + e.getMessage());
-        }
+    private static Answer decodeAnswer(ByteBuffer answer) {
+        String refusal = ByteReader.decodeNext("an answer about memory", answer, ByteReader::getText);
+        return refusal.isEmpty() ? Answer.DONE : Answer.refused(refusal);
     }
 
     /** Reserves memory for a replica. Returns the reason for a refusal, or null. Repeating a request is harmless. */

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -50,10 +51,10 @@ final class MergeTarget {
     private static final String ABSORBED = "the slots have been absorbed";
 
     private final OwnershipChanges owners;
-    private final ReplicaChanges.Calls calls;
+    private final RpcSender<String> calls;
     private final ChunkSender.Later later;
 
-    MergeTarget(OwnershipChanges owners, ReplicaChanges.Calls calls, ChunkSender.Later later) {
+    MergeTarget(OwnershipChanges owners, RpcSender<String> calls, ChunkSender.Later later) {
         this.owners = owners;
         this.calls = calls;
         this.later = later;

@@ -114,9 +114,7 @@ public final class ReadinessCheck {
                 health.heard(ask(group.getKey(), deadlineNanos), asking);
                 return health.isWhole() || (health.missing(node) == null && health.needed(node) == null);
             });
-        } while (!open.isEmpty()
-                && environment.nanoTime() - deadlineNanos < 0
-                && environment.pause(Backoff.QUICK.firstMillis()));
+        } while (!open.isEmpty() && environment.awaitRetry(Backoff.QUICK, deadlineNanos));
         List<String> missing = new ArrayList<>();
         List<String> needed = new ArrayList<>();
         groups.forEach((group, health) -> {

@@ -22,7 +22,9 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.MemberChange;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcReply;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,17 +46,13 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaChanges.class);
-    private static final long MAKE_TIMEOUT_NANOS = 5_000_000_000L;
+    private static final RpcMethod<Made> CREATE =
+            new RpcMethod<>(RpcMethods.CREATE_REPLICA, 5_000_000_000L, ReplicaChanges::decodeMade);
     /**
      * Only every fifth call of {@link #repair} looks for nodes that have not created their replica of a newly split-off
      * shard. A node normally creates that replica by itself soon after the split, so there is no hurry.
      */
     private static final int MISSING_CHECK_PASSES = 5;
-
-    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.Rpc}. */
-    public interface Calls {
-        void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
-    }
 
     /** Decides whether a node has room for a new replica. */
     public interface Admission {
@@ -76,7 +74,7 @@ public final class ReplicaChanges {
     private final Map<Integer, ShardHost> shards;
     private final Identities identities;
     private final Peers peers;
-    private final Calls calls;
+    private final RpcSender<String> calls;
     private final Admission admission;
     private final long silenceNanos;
 
@@ -102,7 +100,7 @@ public final class ReplicaChanges {
             Map<Integer, ShardHost> shards,
             Identities identities,
             Peers peers,
-            Calls calls,
+            RpcSender<String> calls,
             Admission admission,
             long silenceNanos) {
         this.admission = admission;
@@ -347,35 +345,34 @@ public final class ReplicaChanges {
         byte[] request = new ReplicaProtocol.Make(
                         shard, nodeId, make.key(), origin, host.group().status().committedConfiguration())
                 .encode();
-        RpcCallback callback = RpcCallback.of(answer -> onMade(host, make, nodeId, answer), failure -> {
-            making.remove(shard);
-            recordProblem(shard, "node " + make.node() + " does not answer");
-        });
-        calls.call(make.node(), RpcMethods.CREATE_REPLICA, request, MAKE_TIMEOUT_NANOS, callback);
+        CREATE.call(calls, make.node(), request, reply -> onMade(host, make, nodeId, reply));
     }
 
-    private void onMade(ShardHost host, ChangePlanner.Make make, String nodeId, ByteBuffer answer) {
+    private void onMade(ShardHost host, ChangePlanner.Make make, String nodeId, RpcReply<Made> reply) {
         int shard = host.groupId();
-        try {
-            Made made = Made.decode(answer);
-            if (made.made()) {
-                ReplicaKey key = ReplicaKey.parse(made.text());
-                // Add the new replica as a learner right away, because only the very next membership change can
-                // add it. For example, if the group's Raft configuration has version 6, the replica's ID
-                // contains version 7, and only configuration 7 may add that ID. If another change becomes
-                // configuration 7, the replica can never join.
-                onLoop(host, () -> {
-                    making.remove(shard);
-                    join(host, make.node(), nodeId, key);
-                });
-            } else {
-                making.remove(shard);
-                recordProblem(shard, "node " + make.node() + " did not create the replica: " + made.text());
-            }
-        } catch (IllegalArgumentException e) {
+        Made made = reply.value();
+        if (made == null || !made.made()) {
             making.remove(shard);
-            recordProblem(shard, "the answer of node " + make.node() + " cannot be read: " + e.getMessage());
+            recordProblem(
+                    shard,
+                    made == null
+                            ? reply.problem()
+                            : "node " + make.node() + " did not create the replica: " + made.text());
+            return;
         }
+        // Add the new replica as a learner right away, because only the very next membership change can add it. For
+        // example, if the group's Raft configuration has version 6, the replica's ID contains version 7, and only
+        // configuration 7 may add that ID. If another change becomes configuration 7, the replica can never join.
+        onLoop(host, () -> {
+            making.remove(shard);
+            join(host, make.node(), nodeId, ReplicaKey.parse(made.text()));
+        });
+    }
+
+    private static Made decodeMade(ByteBuffer answer) {
+        Made made = Made.decode(answer);
+        // A malformed key must fail the decoding, and not the event loop.
+        return made.made() ? new Made(true, ReplicaKey.parse(made.text()).text()) : made;
     }
 
     private void recordProblem(int shard, String why) {

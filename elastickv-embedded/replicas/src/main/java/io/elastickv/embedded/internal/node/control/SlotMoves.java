@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -106,7 +107,7 @@ public final class SlotMoves {
     private final Executor readers;
     private final Sizes sizes;
     private final ClusterVersion version;
-    private final ReplicaChanges.Calls calls;
+    private final RpcSender<String> calls;
     private final MergeTarget target;
     private final ChunkTransfers transfers;
     private final ChunkSender sender;
@@ -118,12 +119,7 @@ public final class SlotMoves {
      *
      * @param readers the executor that reads merge chunks, which takes milliseconds
      */
-    SlotMoves(
-            OwnershipChanges owners,
-            ReplicaChanges.Calls calls,
-            Executor readers,
-            Sizes sizes,
-            ClusterVersion version) {
+    SlotMoves(OwnershipChanges owners, RpcSender<String> calls, Executor readers, Sizes sizes, ClusterVersion version) {
         this.sizes = sizes;
         this.version = version;
         this.owners = owners;

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.function.Consumer;
 
 /**
@@ -15,15 +15,14 @@ import java.util.function.Consumer;
  *
  * @param leader the node that is believed to lead the target shard
  */
-record TargetShard(ReplicaChanges.Calls calls, int shard, String leader) {
+record TargetShard(RpcSender<String> calls, int shard, String leader) {
 
-    private static final long TAKE_IN_NANOS = 3_000_000_000L;
+    private static final RpcMethod<Answer> TAKE_IN =
+            new RpcMethod<>(RpcMethods.MERGE_TAKE_IN, 3_000_000_000L, ReplicaProtocol::answer);
 
-    /**
-     * The timeout for asking the target shard's leader to check the memory of its nodes. The timeout is longer than the
-     * time for which that leader waits for each node's answer.
-     */
-    private static final long CHECK_MEMORY_NANOS = 8_000_000_000L;
+    /** The timeout is longer than the time for which the target's leader waits for each node's answer. */
+    private static final RpcMethod<Answer> CHECK_MEMORY =
+            new RpcMethod<>(RpcMethods.MERGE_CHECK_MEMORY, 8_000_000_000L, ReplicaProtocol::answer);
 
     /** Returns an instance that sends its requests to the given leader of the given shard. */
     TargetShard at(int otherShard, String otherLeader) {
@@ -33,27 +32,23 @@ record TargetShard(ReplicaChanges.Calls calls, int shard, String leader) {
     /** Asks the target shard to apply an encoded command. */
     void takeIn(byte[] command, Consumer<Answer> answer) {
         byte[] message = ByteWriter.encode(out -> out.putInt(shard).putRaw(command));
-        call(RpcMethods.MERGE_TAKE_IN, message, TAKE_IN_NANOS, answer);
+        call(TAKE_IN, message, answer);
     }
 
     /** Asks whether the target shard's nodes have enough free memory for additional slots. */
     void checkMemory(DataSize slots, Consumer<Answer> answer) {
         byte[] message = ByteWriter.encode(out -> MemoryReport.write(slots, out.putInt(shard)));
-        call(RpcMethods.MERGE_CHECK_MEMORY, message, CHECK_MEMORY_NANOS, answer);
+        call(CHECK_MEMORY, message, answer);
     }
 
-    private void call(int method, byte[] message, long timeoutNanos, Consumer<Answer> answer) {
-        RpcCallback callback = RpcCallback.of(
-                bytes -> answer.accept(decode(bytes)),
-                failure -> answer.accept(Answer.noLeader("node " + leader + " does not answer: " + failure)));
-        calls.call(leader, method, message, timeoutNanos, callback);
-    }
-
-    private Answer decode(ByteBuffer bytes) {
-        try {
-            return ReplicaProtocol.answer(bytes);
-        } catch (IllegalArgumentException e) {
-            return Answer.later("the answer of node " + leader + " cannot be read: " + e.getMessage());
-        }
+    private void call(RpcMethod<Answer> method, byte[] message, Consumer<Answer> answer) {
+        method.call(
+                calls,
+                leader,
+                message,
+                reply -> answer.accept(reply.answer()
+                        .orElseGet(() -> reply.failure() == null
+                                ? Answer.later(reply.problem())
+                                : Answer.noLeader(reply.problem()))));
     }
 }

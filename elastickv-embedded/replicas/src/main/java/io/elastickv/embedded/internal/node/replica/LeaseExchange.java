@@ -15,7 +15,8 @@ import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseExchange implements NodeLeases {
     private static final int VERSION = 1;
-    private static final long CALL_NANOS = 250_000_000L;
+    private static final RpcMethod<byte[]> LEASE = RpcMethod.raw(RpcMethods.NODE_LEASE, 250_000_000L);
 
     private final String self;
     private final Rpc rpc;
@@ -100,29 +101,23 @@ public final class LeaseExchange implements NodeLeases {
         if (status == null || !ClusterFeature.READ_LEASES.isIn(status.version())) {
             return;
         }
-        call(
+        LEASE.call(
+                rpc,
                 renewal.node(),
-                GivenLeases.NO_EPOCH,
-                RpcCallback.of(
-                        answer -> {
-                            ByteReader in = ByteReader.from(answer).expectVersion(VERSION);
-                            held.renewed(renewal, in.getLong(), in.getLong());
-                        },
-                        failure -> {}));
+                request(GivenLeases.NO_EPOCH),
+                reply -> reply.answer().ifPresent(answer -> {
+                    ByteReader in = ByteReader.from(ByteBuffer.wrap(answer)).expectVersion(VERSION);
+                    held.renewed(renewal, in.getLong(), in.getLong());
+                }));
     }
 
-    private void call(String node, long returnedEpoch, RpcCallback callback) {
-        rpc.call(
-                node,
-                RpcMethods.NODE_LEASE,
-                ByteWriter.encode(out -> out.putByte(VERSION).putLong(returnedEpoch)),
-                CALL_NANOS,
-                callback);
+    private static byte[] request(long returnedEpoch) {
+        return ByteWriter.encode(out -> out.putByte(VERSION).putLong(returnedEpoch));
     }
 
     /** Returns this node's leases because the node is about to stop, so that no write waits for their end. */
     public void returnAll() {
-        held.stop().forEach((node, epoch) -> call(node, epoch, RpcCallback.IGNORED));
+        held.stop().forEach((node, epoch) -> LEASE.send(rpc, node, request(epoch)));
     }
 
     @Override
