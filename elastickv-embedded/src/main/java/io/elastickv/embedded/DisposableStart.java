@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.InstanceDirectory;
+import io.elastickv.embedded.internal.shared.DirectoryInUseException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.TransportException;
 import java.net.Inet4Address;
@@ -64,13 +65,13 @@ final class DisposableStart {
                     NodeDirectory.forgetArbitration(directory);
                 }
                 // Another instance on this machine has taken the default port, or the same leftover directory.
-                String message = String.valueOf(e.getMessage());
                 if (network.port < 0
                         && network.bindAddress == null
                         && network.seeds.isEmpty()
-                        && message.contains(TransportException.PORT_IN_USE)) {
+                        && e.getCause() instanceof TransportException transport
+                        && transport.isPortInUse()) {
                     network.port = 0;
-                } else if (fixed != null || attempt >= MAX_ATTEMPTS || !message.contains(DataDirectory.IN_USE)) {
+                } else if (fixed != null || attempt >= MAX_ATTEMPTS || !(e instanceof DirectoryInUseException)) {
                     throw e;
                 }
             }

@@ -2,6 +2,7 @@ package io.elastickv.spring;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.internal.shared.DirectoryInUseException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,9 +20,6 @@ import org.slf4j.LoggerFactory;
 final class SharedNode {
     private static final Logger LOG = LoggerFactory.getLogger(SharedNode.class);
     private static final List<SharedNode> RUNNING = new ArrayList<>();
-
-    /** The part of a failure's message that shows that another node has locked the data directory. */
-    private static final String DIRECTORY_IN_USE = "in use by another node";
 
     private final Object identity;
     private final ElastickvNode node;
@@ -52,11 +50,11 @@ final class SharedNode {
             SharedNode started = new SharedNode(identity, builder.start());
             RUNNING.add(started);
             return started;
-        } catch (IllegalStateException e) {
+        } catch (DirectoryInUseException e) {
             List<SharedNode> candidates = RUNNING.stream()
                     .filter(other -> other.identity.equals(identity))
                     .toList();
-            if (candidates.size() != 1 || !String.valueOf(e.getMessage()).contains(DIRECTORY_IN_USE)) {
+            if (candidates.size() != 1) {
                 throw e;
             }
             SharedNode running = candidates.get(0);

@@ -1,13 +1,14 @@
 package io.elastickv.embedded.internal.shared;
 
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.OverloadedException.Reason;
 import io.elastickv.api.Transaction;
 import java.time.Duration;
 import java.util.List;
 
 /** Defines how a full node refuses a write, and how a transaction asks for the node's memory reserve (ADR 0072). */
 public final class FullNode {
-    /** A refusal reaches the caller of a function only as a message. All releases use this text in the message. */
+    // All releases use these texts, and reasonIn depends on them.
     private static final String ADVICE = " is full; delete keys, give the nodes more memory, or add nodes";
 
     private static final String TOO_LARGE = " only has room for writes below ";
@@ -24,6 +25,7 @@ public final class FullNode {
     /** Returns the exception for a write that would add data to a shard with replicas on the given full nodes. */
     public static OverloadedException refusal(int shard, List<String> nodes) {
         return new OverloadedException(
+                Reason.NODE_FULL,
                 "shard " + shard + ": the disk or the memory of " + nodes + ADVICE
                         + " (the log of a full node names the limit that it has reached;"
                         + " if that limit is the disk, free disk space)",
@@ -33,6 +35,7 @@ public final class FullNode {
     /** Returns the exception for a single write that does not fit on the disk of a node. */
     public static OverloadedException tooLarge(int shard, String node, int limitMebibytes) {
         return new OverloadedException(
+                Reason.WRITE_TOO_LARGE,
                 "shard " + shard + ": the disk of node " + node + TOO_LARGE + limitMebibytes
                         + " MiB. Write less at a time, or free space on that disk.",
                 RETRY_AFTER);
@@ -41,6 +44,7 @@ public final class FullNode {
     /** Returns the exception for a write that would add state to a cache while a node is nearly full. */
     public static OverloadedException noRoomForState(String map, String advice) {
         return new OverloadedException(
+                Reason.CACHE_FULL,
                 "The cache " + map + STATE + ", because a node is nearly full and keeps its remaining room for other"
                         + " data. If this cache is small, look for the cache with the most state in that node's log. "
                         + advice,
@@ -49,17 +53,22 @@ public final class FullNode {
 
     /** Returns whether a failure says that a write was refused because a node has no room for it. */
     public static boolean isRefusal(Throwable failure) {
-        return isFull(failure) || says(failure, TOO_LARGE) || says(failure, STATE);
+        return failure instanceof OverloadedException overloaded && overloaded.reason() != Reason.OTHER;
     }
 
     /** Returns whether a write was refused only in case it adds data. */
     public static boolean isFull(Throwable failure) {
-        return says(failure, ADVICE);
+        return failure instanceof OverloadedException overloaded && overloaded.reason() == Reason.NODE_FULL;
     }
 
-    private static boolean says(Throwable failure, String text) {
-        return failure instanceof OverloadedException
-                && String.valueOf(failure.getMessage()).contains(text);
+    /** Decodes the reason of a refusal in the reply to a function call. That reply contains only the message. */
+    public static Reason reasonIn(String message) {
+        if (message.contains(ADVICE)) {
+            return Reason.NODE_FULL;
+        } else if (message.contains(TOO_LARGE)) {
+            return Reason.WRITE_TOO_LARGE;
+        }
+        return message.contains(STATE) ? Reason.CACHE_FULL : Reason.OTHER;
     }
 
     /**

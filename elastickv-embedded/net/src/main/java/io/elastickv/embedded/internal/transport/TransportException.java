@@ -5,13 +5,22 @@ import java.net.UnknownHostException;
 
 /** Thrown when a node's network cannot be started. The message names the address and the remedy. */
 public final class TransportException extends Exception {
-    /** Part of the message for a port that cannot be bound. */
-    public static final String PORT_IN_USE = "the port is in use";
 
     private static final long serialVersionUID = 1L;
 
+    private final boolean portInUse;
+
     private TransportException(String message, Throwable cause) {
+        this(message, cause, false);
+    }
+
+    private TransportException(String message, Throwable cause, boolean portInUse) {
         super(message, cause);
+        this.portInUse = portInUse;
+    }
+
+    public boolean isPortInUse() {
+        return portInUse;
     }
 
     /** Creates an exception that explains why the node could not listen on its address. */
@@ -35,10 +44,11 @@ public final class TransportException extends Exception {
                                 e)
                         : new TransportException(
                                 "cannot listen on " + config.bindAddress()
-                                        + ": " + PORT_IN_USE + ", or this process is not allowed to use it. Stop the"
+                                        + ": the port is in use, or this process is not allowed to use it. Stop the"
                                         + " process that uses the port (is a node still running?) or choose another"
                                         + " port",
-                                e);
+                                e,
+                                true);
             }
         }
         return new TransportException(

@@ -184,7 +184,7 @@ final class IncrementSum implements Completion<CommandResult> {
     private static ElastickvException copyOf(ElastickvException failure) {
         String message = String.valueOf(failure.getMessage());
         return failure instanceof OverloadedException overloaded
-                ? new OverloadedException(message, overloaded.retryAfter())
+                ? new OverloadedException(overloaded.reason(), message, overloaded.retryAfter())
                 : RoutingFailures.of(!(failure instanceof NotAppliedException), message);
     }
 

@@ -79,7 +79,15 @@ final class BackupProtocol {
     }
 
     /** The response to a request that was not granted. */
-    record Refusal(long term, @Nullable String leader, String reason) {}
+    record Refusal(long term, @Nullable String leader, String reason) {
+        /**
+         * Returns whether another export or a checkpoint is using the shard. The response has no error code, so this
+         * method must match the wording of every release.
+         */
+        boolean isCollision() {
+            return reason.contains("is frozen already") || reason.contains("state cannot be");
+        }
+    }
 
     /**
      * The log position at which a shard has paused its writes for an export, and the slots that the shard owns at that

@@ -90,6 +90,12 @@ final class CutTaker {
     private String problem = "";
 
     /**
+     * Whether the last attempt failed only because another export or a checkpoint was using a shard. The
+     * {@link CutQueue} makes exports take turns, but a leader change discards the queue, and cluster version 2 has none.
+     */
+    private boolean collided;
+
+    /**
      * The replicas that must be released if the current attempt to take a snapshot fails. The attempt has asked each of
      * them to get ready for the snapshot. Such a replica may be holding off checkpoints and other exports, or may
      * already have paused its writes.
@@ -142,12 +148,13 @@ final class CutTaker {
         lateNanos = deadlineNanos - (deadlineNanos - calls.nanoTime()) / 4;
         long freezeMillis = FIRST_FREEZE_MILLIS;
         for (int failures = 0; failures < ATTEMPTS; ) {
+            collided = false;
             Cut cut = attemptInTurn(freezeMillis, deadlineNanos);
             if (cut != null) {
                 return cut;
             }
             LOG.info("could not pause the writes of all shards at the same time: {}", problem);
-            if (!hasCollided()) {
+            if (!collided) {
                 failures++;
                 freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
             } else if (calls.nanoTime() - deadlineNanos >= 0) {
@@ -158,19 +165,6 @@ final class CutTaker {
         }
         throw new ExportFailedException("could not pause the writes of all shards at the same time in " + ATTEMPTS
                 + " attempts; the last attempt failed: " + problem);
-    }
-
-    /**
-     * Returns whether the last attempt failed only because another export or a checkpoint was using a shard. A shard's
-     * refusal carries no error code, so this method searches the refusal's text. The search must match the wording of
-     * every Elastickv release.
-     *
-     * <p>The {@link CutQueue} makes exports take turns, so they normally do not collide on a shard. Collisions still
-     * happen if a leader change has discarded the queue, or if nodes run cluster version 2, which does not use the
-     * queue.
-     */
-    private boolean hasCollided() {
-        return problem.contains("is frozen already") || problem.contains("state cannot be");
     }
 
     /** Waits until the shards are ready and the export has its turn, and then tries once to take the cut. */
@@ -362,6 +356,7 @@ final class CutTaker {
             Standing value = outcome.value();
             if (value == null) {
                 problem = "shard " + one.getKey().id() + ": " + outcome.problem();
+                collided = outcome.refusal() != null && outcome.refusal().isCollision();
                 learn(one.getKey(), outcome);
                 return null;
             }

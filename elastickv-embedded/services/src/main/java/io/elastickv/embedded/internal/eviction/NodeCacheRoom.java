@@ -157,6 +157,7 @@ public final class NodeCacheRoom implements CacheRoom {
     private static OverloadedException explained(String map, OverloadedException failure) {
         return FullNode.isFull(failure)
                 ? new OverloadedException(
+                        failure.reason(),
                         "The cache " + map + " cannot store state: " + failure.getMessage() + ". "
                                 + CacheRoom.adviceOnState(map),
                         failure.retryAfter())

@@ -12,6 +12,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.transaction.CallResult;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +104,7 @@ record FunctionAnswer(Outcome outcome, Bytes body, boolean recorded, boolean con
             case FENCE_LOST ->
                 new FenceLostException(
                         ByteReader.decode("a fence", UnsafeBytes.array(body), FunctionAnswer::readFence));
-            case OVERLOADED -> new OverloadedException(message, Duration.ofMillis(50));
+            case OVERLOADED -> new OverloadedException(FullNode.reasonIn(message), message, Duration.ofMillis(50));
             case UNAVAILABLE -> new UnavailableException(message);
             case DONE, UNKNOWN -> new OutcomeUnknownException("function " + function + ": " + message);
         };

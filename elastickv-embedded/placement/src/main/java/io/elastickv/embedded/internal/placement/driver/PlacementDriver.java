@@ -290,7 +290,7 @@ public final class PlacementDriver {
                 steps.add(step);
             } catch (RefusedException e) {
                 notDone.add(new Plan.NotDone(
-                        step.rule(), step.operation().description(), String.valueOf(e.getMessage()), 1));
+                        step.rule(), step.operation().description(), String.valueOf(e.getMessage()), false, 1));
             }
         }
         return new Plan(steps, notDone, plan.summary());

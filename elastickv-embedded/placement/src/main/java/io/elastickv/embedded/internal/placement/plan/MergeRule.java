@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.placement.plan;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
-import io.elastickv.embedded.internal.placement.plan.model.Plan;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import io.elastickv.embedded.internal.placement.plan.model.RunningOperation;
@@ -162,7 +161,7 @@ final class MergeRule extends PlanRule {
         }
         String shortage = planning.memory.shortageInMerge(left, right);
         if (shortage != null) {
-            recordNotDone(left, Plan.NotDone.NO_MEMORY + shortage);
+            planning.recordNotDone(Rule.MERGE, left, Obstacle.noMemory(shortage));
         } else if (shards.leader[left] != shards.leader[right]) {
             followLeader(stays, follows);
         } else if (roomFor(left)) {

@@ -56,13 +56,17 @@ abstract class PlanRule {
     }
 
     final void recordNotDone(int shard, String reason) {
-        planning.recordNotDone(rule, shard, reason);
+        planning.recordNotDone(rule, shard, new Obstacle(reason));
     }
 
     /** Returns whether there is a refusal, and if so records it as the reason why the shard is left alone. */
     final boolean isRefused(int shard, @Nullable String refusal) {
+        return refusal != null && isRefused(shard, new Obstacle(refusal));
+    }
+
+    final boolean isRefused(int shard, @Nullable Obstacle refusal) {
         if (refusal != null) {
-            recordNotDone(shard, refusal);
+            planning.recordNotDone(rule, shard, refusal);
         }
         return refusal != null;
     }

@@ -75,6 +75,6 @@ public final class Planner {
                 shortage = planning.memory.describeShortage(shard, node);
             }
         }
-        return shortage == null ? null : Plan.NotDone.NO_MEMORY + shortage;
+        return shortage == null ? null : Obstacle.noMemory(shortage).reason();
     }
 }

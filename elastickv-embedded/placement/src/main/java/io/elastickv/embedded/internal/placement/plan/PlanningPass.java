@@ -164,20 +164,27 @@ final class PlanningPass {
     }
 
     /** Records that an action was considered but not taken. */
-    void recordNotDone(Rule rule, String subject, String reason) {
+    void recordNotDone(Rule rule, String subject, Obstacle obstacle) {
         // The plan lists a limited number of distinct reasons. Reasons about a lack of memory differ only in their
         // numbers, so count all of them as one reason. Otherwise, they could fill the list.
-        String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
+        String kind = rule + (obstacle.lacksMemory() ? "" : obstacle.reason());
         Plan.NotDone earlier = notDone.get(kind);
         if (earlier != null) {
-            notDone.put(kind, new Plan.NotDone(rule, earlier.subject(), earlier.reason(), earlier.count() + 1));
+            notDone.put(
+                    kind,
+                    new Plan.NotDone(
+                            rule, earlier.subject(), earlier.reason(), earlier.lacksMemory(), earlier.count() + 1));
         } else if (notDone.size() < KINDS_OF_NOT_DONE) {
-            notDone.put(kind, new Plan.NotDone(rule, subject, reason, 1));
+            notDone.put(kind, new Plan.NotDone(rule, subject, obstacle.reason(), obstacle.lacksMemory(), 1));
         }
     }
 
-    void recordNotDone(Rule rule, int shard, String reason) {
-        recordNotDone(rule, "shard " + shards.state(shard).id(), reason);
+    void recordNotDone(Rule rule, String subject, String reason) {
+        recordNotDone(rule, subject, new Obstacle(reason));
+    }
+
+    void recordNotDone(Rule rule, int shard, Obstacle obstacle) {
+        recordNotDone(rule, "shard " + shards.state(shard).id(), obstacle);
     }
 
     /**
@@ -187,7 +194,7 @@ final class PlanningPass {
     boolean roomFor(Rule rule, int shard) {
         String refusal = budgets.refusesOperation();
         if (refusal != null) {
-            recordNotDone(rule, shard, refusal);
+            recordNotDone(rule, shard, new Obstacle(refusal));
         }
         return refusal == null;
     }

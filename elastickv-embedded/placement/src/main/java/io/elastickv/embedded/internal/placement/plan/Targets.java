@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
-import io.elastickv.embedded.internal.placement.plan.model.Plan;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -33,28 +32,30 @@ final class Targets {
      * @return the reason why no node can be chosen at the moment, or null on success
      */
     @Nullable
-    String choose(int shard, int leaving) {
+    Obstacle choose(int shard, int leaving) {
         return choose(shard, leaving, node -> true);
     }
 
     /** Like {@link #choose(int, int)}, among the allowed nodes. */
     @Nullable
-    String choose(int shard, int leaving, IntPredicate allowed) {
+    Obstacle choose(int shard, int leaving, IntPredicate allowed) {
         String refusal = planning.budgets.refusesMove(shards.state(shard).sizeBytes());
-        return refusal != null ? refusal : chooseAmong(shard, leaving, allowed);
+        return refusal != null ? new Obstacle(refusal) : chooseAmong(shard, leaving, allowed);
     }
 
     /** Chooses a node for a shard whose replicas all stop. That copy waits for no better node and no other move. */
     @Nullable
-    String chooseFirst(int shard) {
+    Obstacle chooseFirst(int shard) {
         String refusal = planning.budgets.refusesOperation();
-        return refusal != null ? refusal : chooseAmong(shard, NodeTable.UNKNOWN, planning.budgets::roomInto);
+        return refusal != null
+                ? new Obstacle(refusal)
+                : chooseAmong(shard, NodeTable.UNKNOWN, planning.budgets::roomInto);
     }
 
-    private @Nullable String chooseAmong(int shard, int leaving, IntPredicate allowed) {
+    private @Nullable Obstacle chooseAmong(int shard, int leaving, IntPredicate allowed) {
         long size = shards.state(shard).sizeBytes();
         if (!planning.budgets.roomOutOf(shards.leader[shard])) {
-            return "budget: the leader's node has reached its limit of outgoing snapshots";
+            return new Obstacle("budget: the leader's node has reached its limit of outgoing snapshots");
         }
         List<Integer> neighbors =
                 avoidsStoppingVoters(shard) ? planning.votes.voters(shard) : planning.votes.learners(shard);
@@ -69,11 +70,11 @@ final class Targets {
         if (!anyFits) {
             for (int n = 0; n < nodes.size; n++) {
                 if (nodes.active[n] && !shards.isOn(shard, n) && !planning.memory.fits(shard, n, Margin.NONE)) {
-                    return Plan.NotDone.NO_MEMORY + planning.memory.describeShortage(shard, n);
+                    return Obstacle.noMemory(planning.memory.describeShortage(shard, n));
                 }
             }
-            return "no other node can take a replica: " + nodes.activeCount + " of " + nodes.size
-                    + " nodes are active, and the replication factor is " + planning.settings.replicationFactor();
+            return new Obstacle("no other node can take a replica: " + nodes.activeCount + " of " + nodes.size
+                    + " nodes are active, and the replication factor is " + planning.settings.replicationFactor());
         }
         int best = -1;
         boolean doubtful = true;
@@ -92,7 +93,8 @@ final class Targets {
             }
         }
         if (best < 0) {
-            return "budget: all nodes that could take a replica have reached their limit of incoming snapshots";
+            return new Obstacle(
+                    "budget: all nodes that could take a replica have reached their limit of incoming snapshots");
         }
         chosen = best;
         return null;

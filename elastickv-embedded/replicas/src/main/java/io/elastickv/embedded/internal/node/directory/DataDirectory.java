@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.files.ReserveFile;
 import io.elastickv.embedded.internal.files.WaitingFiles;
 import io.elastickv.embedded.internal.files.WatchedFiles;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.shared.DirectoryInUseException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -35,9 +36,6 @@ import org.slf4j.LoggerFactory;
  * </ul>
  */
 public abstract class DataDirectory implements AutoCloseable {
-
-    /** Part of the message for a directory that another node has locked. */
-    public static final String IN_USE = "in use by another node";
 
     /** The name of the file with the node's identity. */
     protected static final String IDENTITY = "node";
@@ -148,8 +146,7 @@ public abstract class DataDirectory implements AutoCloseable {
             checkEngine(directory, engine); // Even the lock file must not be created in another engine's directory.
             lock = DirectoryLock.tryLock(directory);
             if (lock == null) {
-                throw new IllegalStateException("dataDirectory = " + directory + ": " + IN_USE
-                        + "; stop that one or give this node a directory of its own");
+                throw new DirectoryInUseException(directory);
             }
             return opener.open(lock);
         } catch (IOException e) {

@@ -34,16 +34,8 @@ public record Plan(List<Step> operations, List<NotDone> notDone, String summary)
      * @param rule the rule that considered the actions
      * @param subject the subject of the first action in the group, for example "shard 12"
      * @param reason the reason why the actions were not taken
+     * @param lacksMemory whether the reason is a shortage of memory, which usually needs an operator's attention
      * @param count the number of actions in the group
      */
-    public record NotDone(Rule rule, String subject, String reason, int count) {
-
-        /** The beginning of every reason that is a shortage of memory. */
-        public static final String NO_MEMORY = "there is not enough free memory: ";
-
-        /** Returns whether the reason is a shortage of memory, which usually needs an operator's attention. */
-        public boolean lacksMemory() {
-            return reason.startsWith(NO_MEMORY);
-        }
-    }
+    public record NotDone(Rule rule, String subject, String reason, boolean lacksMemory, int count) {}
 }
