@@ -352,7 +352,7 @@ final class ArchitectureTest {
     @Test
     void onlyTheRecordMachineChangesTheDecisionsInTheRecord() {
         JavaClass record = classes.get(INTERNAL + "node.disposable.ClusterRecord");
-        Set<String> bookkeeping = Set.of("revision", "highMillis", "secret", "version", "logged", "backups", "upload");
+        Set<String> bookkeeping = Set.of("revision", "highMillis", "secret", "version", "logged", "backups", "pending");
 
         assertThat(record.getAccessesToSelf().stream()
                         .filter(access -> !bookkeeping.contains(access.getName()) && changesTarget(access))

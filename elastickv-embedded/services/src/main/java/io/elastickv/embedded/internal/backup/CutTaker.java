@@ -91,7 +91,8 @@ final class CutTaker {
 
     /**
      * Whether the last attempt failed only because another export or a checkpoint was using a shard. The
-     * {@link CutQueue} makes exports take turns, but a leader change discards the queue, and cluster version 2 has none.
+     * {@link CutQueue} makes exports take turns, but a leader change discards the queue, and cluster version 2 has
+     * none.
      */
     private boolean collided;
 

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.meeting.VerifiedUpload;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Export;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import io.elastickv.embedded.internal.node.disposable.PendingSave.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class BackupRotation {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupRotation.class);
-    private static final String PREFIX = "backup-";
+    private static final String PREFIX = Kind.BACKUP.prefix;
     private static final Duration EXPORT_TIMEOUT = Duration.ofHours(1);
 
     /** The longest wait before the first backup of a cluster, and before another attempt after a failure. */
@@ -128,7 +129,7 @@ final class BackupRotation {
             commit(
                     cluster,
                     new Backup(name, export.takenMillis()),
-                    record -> RecordMachine.end(record, cluster, "", sealed));
+                    record -> RecordMachine.end(record, cluster, PendingSave.NONE, sealed));
             LOG.info(
                     "node {} has written the final backup of {} bytes, from which the next instance continues",
                     context.name(),
@@ -138,19 +139,19 @@ final class BackupRotation {
 
     /** Records the name of a new stream, which makes any unfinished upload void. */
     private String reserve(String cluster, boolean isFinal) throws IOException {
-        AtomicReference<String> name = new AtomicReference<>();
+        AtomicReference<PendingSave> wanted = new AtomicReference<>();
         ClusterRecord reserved = records.update(record -> {
-            String next = PREFIX + (record.revision + 1) + "-" + context.id().substring(0, 8)
-                    + (isFinal ? ClusterRecord.FINAL_SUFFIX : "");
-            name.set(next);
+            PendingSave next = new PendingSave(
+                    Kind.BACKUP, (record.revision + 1) + "-" + context.id().substring(0, 8), isFinal);
+            wanted.set(next);
             if (record.isRunning(cluster) && (isFinal || !record.isSealed())) {
-                record.upload = next;
+                record.pending = next;
             }
         });
-        if (!reserved.upload.equals(name.get())) {
+        if (!reserved.pending.equals(wanted.get())) {
             throw new IOException("the cluster is stopping or has ended");
         }
-        return reserved.upload;
+        return reserved.pending.text();
     }
 
     /** Writes a stream, and reads it back. */
@@ -162,8 +163,8 @@ final class BackupRotation {
 
     private void commit(String cluster, Backup backup, Consumer<ClusterRecord> also) throws IOException {
         ClusterRecord committed = records.update(record -> {
-            if (record.isRunning(cluster) && record.upload.equals(backup.name()) && !record.allowsLog()) {
-                record.upload = "";
+            if (record.isRunning(cluster) && record.pending.text().equals(backup.name()) && !record.allowsLog()) {
+                record.pending = PendingSave.NONE;
                 record.backups.add(backup);
                 while (record.backups.size() > context.settings().retainedBackups()) {
                     record.backups.remove(0);
@@ -181,7 +182,7 @@ final class BackupRotation {
         // List the streams first. A stream that is missing from the later record can never be named again.
         Set<String> unused = new TreeSet<>(records.place().streams());
         ClusterRecord record = records.read();
-        unused.remove(record.upload);
+        unused.remove(record.pending.text());
         record.backups.forEach(backup -> unused.remove(backup.name()));
         for (String name : unused) {
             if (name.startsWith(PREFIX)) {

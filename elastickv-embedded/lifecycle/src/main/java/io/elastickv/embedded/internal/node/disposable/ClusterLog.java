@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.disposable;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.WaitMode;
+import io.elastickv.embedded.internal.node.disposable.PendingSave.Kind;
 import io.elastickv.embedded.internal.node.shipping.LogOwner;
 import io.elastickv.embedded.internal.node.shipping.LogSource;
 import io.elastickv.embedded.internal.node.shipping.Shipping;
@@ -88,7 +89,7 @@ final class ClusterLog implements LogOwner {
         ClusterRecord updated = records.update(record -> {
             if (mayWrite(record)) {
                 record.logged = true;
-                record.upload = record.isSealed() ? record.upload : "";
+                record.pending = record.isSealed() ? record.pending : PendingSave.NONE;
                 int kept = Math.max(0, context.settings().retainedBackups() - states);
                 record.backups
                         .subList(0, Math.max(0, record.backups.size() - kept))
@@ -197,7 +198,8 @@ final class ClusterLog implements LogOwner {
      * @param sealed the instances that will never serve again
      */
     void end(String cluster, Collection<String> sealed, Duration timeout) throws IOException {
-        String seal = "stop-" + context.environment().randomHex(4) + ClusterRecord.FINAL_SUFFIX;
+        PendingSave seal =
+                new PendingSave(Kind.LAST_BATCH, context.environment().randomHex(4), true);
         records.update(record -> RecordMachine.seal(record, cluster, seal));
         if (!shipping.finish(timeout)) {
             throw new IOException("the last writes have not reached the meeting place");

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
+import io.elastickv.embedded.internal.node.disposable.PendingSave.Kind;
 import io.elastickv.embedded.internal.node.replica.Rebuild;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.PairVerdicts;
@@ -24,15 +25,6 @@ import java.util.regex.Pattern;
  * function that is passed to {@link RecordStore#update} may change an instance.
  */
 final class ClusterRecord {
-
-    /** The end of the name of a final backup. */
-    static final String FINAL_SUFFIX = "-final";
-
-    /** The start of a value of {@link #upload} that asks for a new backup. No stream has such a name. */
-    private static final String BACKUP_DUE = "due-";
-
-    /** The value of {@link #upload} in a {@link LostRecord} that no member has confirmed yet. */
-    static final String REBUILT = BACKUP_DUE + "rebuilt";
 
     /** Release 0.3.0 rejects unknown fields, so the progress of a roll call is stored as one of its answers. */
     private static final String WATCHED = "watched:";
@@ -105,8 +97,7 @@ final class ClusterRecord {
     /** The backups, with the oldest first. */
     final List<Backup> backups = new ArrayList<>();
 
-    /** The stream that is being written, or empty. */
-    String upload = "";
+    PendingSave pending = PendingSave.NONE;
 
     /**
      * Whether the cluster has stopped, and the shipped log or else the newest backup contains all its acknowledged
@@ -166,15 +157,15 @@ final class ClusterRecord {
 
     /** Returns whether a member has begun to ship the last batch, or to write the final backup. */
     boolean isSealed() {
-        return upload.endsWith(FINAL_SUFFIX);
+        return pending.seals();
     }
 
     boolean isRebuilt() {
-        return upload.equals(REBUILT);
+        return pending.kind() == Kind.REBUILT;
     }
 
     boolean isBackupDue() {
-        return upload.startsWith(BACKUP_DUE);
+        return pending.kind() == Kind.BACKUP_DUE || isRebuilt();
     }
 
     /** Returns whether old clusters may have been dropped from {@link #former}. */
@@ -192,7 +183,7 @@ final class ClusterRecord {
         instances.clear();
         instances.putAll(known.instances);
         verdicts = known.verdicts;
-        upload = BACKUP_DUE + revision + (known.isSealed() ? FINAL_SUFFIX : "");
+        pending = new PendingSave(Kind.BACKUP_DUE, Long.toString(revision), known.isSealed());
         lost.addAll(known.lost);
         recovering = known.recovering;
         dismissed.addAll(known.dismissed);
@@ -259,7 +250,7 @@ final class ClusterRecord {
         addFormer(cluster);
         state = State.STOPPED;
         cluster = "";
-        upload = "";
+        pending = PendingSave.NONE;
         complete = backupIsComplete;
         recovering = false;
     }
@@ -288,9 +279,24 @@ final class ClusterRecord {
         losses++;
         lastLoss = description;
         // A lost instance must not complete its upload, and an abandoned final backup must not block the survivors.
-        upload = "";
+        pending = PendingSave.NONE;
         accepted = false;
         closeRollCall();
+    }
+
+    /** Returns the rules of every record that this record breaks. */
+    List<String> brokenRules() {
+        boolean running = state == State.RUNNING;
+        Map<String, Boolean> rules = new LinkedHashMap<>();
+        rules.put("exactly a running cluster has an ID", running != cluster.isEmpty());
+        rules.put("a running cluster is not a former cluster", !running || !former.contains(cluster));
+        rules.put("nobody founds a cluster beside a running one", !running || founder.isEmpty());
+        rules.put("the saved data of a running cluster is not complete", !running || !complete);
+        rules.put("a roll call can detect the founder's crash", founder.isEmpty() || instances.containsKey(founder));
+        rules.put("only an open roll call has answers", rollCall != 0 || (answered.isEmpty() && watchedSeconds == 0));
+        rules.put("each takeover counts as a loss", takeovers <= losses);
+        rules.values().removeIf(holds -> holds);
+        return new ArrayList<>(rules.keySet());
     }
 
     /** Returns the lines after the revision. Two records mean the same if these lines are equal. */
@@ -307,7 +313,7 @@ final class ClusterRecord {
         }
         verdicts.lines().forEach(line -> lines.add("verdict=" + line));
         backups.forEach(one -> lines.add("backup=" + one.name + " " + one.takenMillis));
-        lines.add("upload=" + upload);
+        lines.add("upload=" + pending.text());
         lines.add("complete=" + complete);
         lines.add("rollCall=" + rollCall);
         answered.forEach(id -> lines.add("answered=" + id));
@@ -404,7 +410,7 @@ final class ClusterRecord {
             }
             case "verdict" -> verdictLines.add(value);
             case "backup" -> backups.add(new Backup(words[0], Long.parseLong(words[1])));
-            case "upload" -> upload = value;
+            case "upload" -> pending = PendingSave.parse(value);
             case "complete" -> complete = Boolean.parseBoolean(value);
             case "rollCall" -> rollCall = Long.parseLong(value);
             case "answered" -> {

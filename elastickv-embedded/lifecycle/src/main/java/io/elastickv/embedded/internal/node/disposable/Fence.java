@@ -16,18 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fence {
 
-    /** How long a poll is valid. A roll call lasts longer. */
-    static final long VALID_NANOS = 10_000_000_000L;
-
-    /** How long a poll is valid on a node whose writes wait for the meeting place. A failed poll never counts there. */
-    static final long STRICT_NANOS = 5_000_000_000L;
-
-    private static final long FAILING_NANOS = 3_000_000_000L;
-    private static final long OFFLINE_VALID_NANOS = 3_000_000_000L;
-
-    /** A longer gap between two ticks means that the process was paused. */
-    private static final long PAUSE_NANOS = 2_000_000_000L;
-
     /** A reading of both clocks. */
     record Moment(long nanos, long wallMillis) {}
 
@@ -62,12 +50,12 @@ final class Fence {
     }
 
     boolean isOpen() {
-        return isWithin(polled, VALID_NANOS) || isWithin(excused, OFFLINE_VALID_NANOS);
+        return isWithin(polled, RecoveryTimes.FENCE_NANOS) || isWithin(excused, RecoveryTimes.OFFLINE_FENCE_NANOS);
     }
 
     /** Returns whether the node may serve even if a successor could take over without an operator. */
     boolean isStrictlyOpen() {
-        return isWithin(polled, STRICT_NANOS);
+        return isWithin(polled, RecoveryTimes.STRICT_FENCE_NANOS);
     }
 
     /** Records that a poll begins, and returns the time to pass to {@link #polled}. */
@@ -80,7 +68,7 @@ final class Fence {
     /** Records that a poll has found that this node may serve, and that the node has answered any roll call. */
     synchronized void polled(Moment began) {
         // A poll that succeeds too late to count is treated as a failed poll.
-        failing = isWithin(began, FAILING_NANOS) ? null : failing;
+        failing = isWithin(began, RecoveryTimes.FAILING_POLL_NANOS) ? null : failing;
         polled = began;
     }
 
@@ -91,11 +79,13 @@ final class Fence {
      */
     synchronized void tick(BooleanSupplier mayServeWithoutRecord) {
         Moment now = now();
-        if (failing != null && !isWithin(ticked, PAUSE_NANOS)) {
+        if (failing != null && !isWithin(ticked, RecoveryTimes.PROCESS_PAUSE_NANOS)) {
             failing = now;
         }
         ticked = now;
-        if (failing != null && now.nanos - failing.nanos >= FAILING_NANOS && mayServeWithoutRecord.getAsBoolean()) {
+        if (failing != null
+                && now.nanos - failing.nanos >= RecoveryTimes.FAILING_POLL_NANOS
+                && mayServeWithoutRecord.getAsBoolean()) {
             excused = now;
         }
     }

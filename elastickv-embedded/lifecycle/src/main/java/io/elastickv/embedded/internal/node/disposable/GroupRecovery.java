@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,10 +31,6 @@ import org.slf4j.LoggerFactory;
  */
 final class GroupRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(GroupRecovery.class);
-    /** The pause between two surveys grows up to this limit while the record stays the same. */
-    private static final long LONGEST_PAUSE_NANOS = 3_000_000_000L;
-    /** The interval at which the other members look too, because the first member may see no trouble. */
-    private static final long DEPUTY_NANOS = 12_000_000_000L;
 
     private final LifecycleContext context;
     private final NodeAccess access;
@@ -90,7 +87,9 @@ final class GroupRecovery {
             revision = seen.revision;
             changedNanos = now;
         }
-        long pauseNanos = isFirst(view) ? Math.min(LONGEST_PAUSE_NANOS, (now - changedNanos) / 8) : DEPUTY_NANOS;
+        long pauseNanos = isFirst(view)
+                ? Math.min(RecoveryTimes.LONGEST_SURVEY_PAUSE_NANOS, (now - changedNanos) / 8)
+                : RecoveryTimes.DEPUTY_SURVEY_NANOS;
         if (!awaitsRollCall && now - surveyedNanos >= pauseNanos) {
             surveyedNanos = now;
             decide(seen, view, silence);
@@ -120,16 +119,11 @@ final class GroupRecovery {
         if (step == Step.WAIT) {
             return;
         }
-        // Fencing a damaged log would hide the damage, and such a log proves nothing anyway.
-        RecoveryPlan plan = step == Step.FINISH
-                ? first
-                : step == Step.REPORT_LOSS || first.evidence.positions().isEmpty()
-                        ? plan(seen, view, log.read().filter(any -> step == Step.REPORT_LOSS))
-                        : plan(
-                                seen,
-                                view,
-                                log.fence(record ->
-                                        RecordMachine.nextStep(record, context.id(), first, silence, accepts) == step));
+        RecoveryPlan plan = confirm(
+                first,
+                step,
+                view,
+                record -> RecordMachine.nextStep(record, context.id(), first, silence, accepts) == step);
         Set<String> names = view.members(false);
         silence.silent(seen, Length.STRICT).forEach(one -> names.add(one.name()));
         String loss = log.describeLoss(
@@ -147,6 +141,24 @@ final class GroupRecovery {
                     names,
                     plan.needs.size());
         }
+    }
+
+    /**
+     * Returns the second plan that {@link RecordMachine#recover} needs for a step.
+     *
+     * @param stillDue tests whether the latest record still calls for the step, so that the log may be fenced
+     */
+    private RecoveryPlan confirm(RecoveryPlan first, Step step, NodeView view, Predicate<ClusterRecord> stillDue)
+            throws IOException {
+        if (step == Step.FINISH) {
+            return first;
+        }
+        if (step == Step.REPORT_LOSS) {
+            return plan(first.basis, view, log.read());
+        }
+        // Fencing a damaged log would hide the damage, and such a log proves nothing anyway.
+        boolean hasUsableLog = !first.evidence.positions().isEmpty();
+        return plan(first.basis, view, hasUsableLog ? log.fence(stillDue) : Optional.empty());
     }
 
     /** A member that the record has never listed cannot answer a roll call, so only an operator may give it up. */

@@ -137,7 +137,7 @@ final class LifecycleDriver {
         // The previous process may have left a write in flight that would mark the cluster as stopped.
         ClusterRecord record = Objects.requireNonNull(records).update(latest -> {
             if (view.isAllDraining()) {
-                RecordMachine.seal(latest, view.cluster(), "");
+                RecordMachine.seal(latest, view.cluster(), PendingSave.NONE);
             }
         });
         if (record.isRunning(view.cluster())) {

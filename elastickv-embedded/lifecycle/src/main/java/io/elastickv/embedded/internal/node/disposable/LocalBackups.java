@@ -123,7 +123,7 @@ final class LocalBackups {
 
     /** Warns if one instance could not restore data of this size, and the cluster cannot spread a restore yet. */
     static void warnIfTooLarge(NodeAccess node, long length) {
-        MemoryInfo memory = node.memory().get().orElse(null);
+        MemoryInfo memory = node.host().memory().orElse(null);
         NodeConfig config = node.context().config();
         // Entries take up to twice as much room in memory as in a backup.
         if (config.deployment().disposable()
@@ -187,7 +187,7 @@ final class LocalBackups {
     }
 
     private synchronized boolean staysFull() {
-        boolean full = node.memory().get().map(MemoryInfo::full).orElse(false);
+        boolean full = node.host().memory().map(MemoryInfo::full).orElse(false);
         return fullness.lasting(Set.of(full), FULL_NANOS, environment.nanoTime())
                 .contains(true);
     }

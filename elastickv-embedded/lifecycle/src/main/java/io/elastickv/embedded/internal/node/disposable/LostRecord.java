@@ -52,7 +52,7 @@ final class LostRecord {
         }
         if (isUsed || record.allowsLog() || !record.backups.isEmpty()) {
             record.start(cluster.isEmpty() ? UNKNOWN_CLUSTER : cluster);
-            record.upload = ClusterRecord.REBUILT;
+            record.pending = PendingSave.REBUILT;
             // A paused member must not take the later decisions for an old dump, so exceed the lost revision.
             record.revision = wallMillis;
         }

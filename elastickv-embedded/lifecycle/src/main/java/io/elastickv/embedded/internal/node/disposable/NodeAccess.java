@@ -8,24 +8,14 @@ import io.elastickv.embedded.internal.node.membership.LostMajorities;
 import io.elastickv.embedded.internal.node.membership.MajorityWatch;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.placement.NodePlacement;
+import io.elastickv.embedded.internal.node.replica.LocalReplicas;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.node.replica.RebuiltReplicas;
-import io.elastickv.embedded.internal.node.replica.RestoredReplicas;
 import io.elastickv.embedded.internal.node.shipping.LogSource;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * The components of a running node that the protocol for disposable instances uses.
- *
- * @param open takes the node into a cluster
- * @param closeServices ends the node's queue consumers, transactions and locks
- * @param fail stops the node permanently
- * @param hasEnded returns whether the node has failed or is closed
- * @param memory returns the node's use of memory
  */
 public record NodeAccess(
         NodeContext context,
@@ -37,10 +27,23 @@ public record NodeAccess(
         MajorityWatch watch,
         BackupService backups,
         LogSource logSource,
-        RestoredReplicas restored,
-        RebuiltReplicas rebuilt,
-        Consumer<ClusterLayout> open,
-        Runnable closeServices,
-        Consumer<String> fail,
-        BooleanSupplier hasEnded,
-        Supplier<Optional<MemoryInfo>> memory) {}
+        LocalReplicas replicas,
+        Host host) {
+
+    /** The operations on the node as a whole. */
+    public interface Host {
+        /** Takes the node into a cluster. */
+        void open(ClusterLayout layout);
+
+        /** Ends the node's queue consumers, transactions and locks. */
+        void closeServices();
+
+        /** Stops the node permanently. */
+        void fail(String reason);
+
+        /** Returns whether the node has failed or is closed. */
+        boolean hasEnded();
+
+        Optional<MemoryInfo> memory();
+    }
+}

@@ -221,7 +221,7 @@ public final class NodeDeployment {
     }
 
     private void warnIfTooLarge() {
-        long bytes = access.memory().get().map(MemoryInfo::storedBytes).orElse(0L);
+        long bytes = access.host().memory().map(MemoryInfo::storedBytes).orElse(0L);
         // Writing the checkpoint and loading it take about as long as the transfer itself.
         long seconds = 2 * bytes / config.storage().snapshotBytesPerSecond();
         if (seconds > settings.handOverTimeout().toSeconds()

@@ -20,18 +20,6 @@ import org.slf4j.LoggerFactory;
 final class PairArbiter {
 
     private static final Logger LOG = LoggerFactory.getLogger(PairArbiter.class);
-    private static final long PATIENCE_NANOS = 1_500_000_000L;
-
-    /** A node that reaches less than half of the members lets the larger side of a partition claim first. */
-    private static final long MINORITY_PATIENCE_NANOS = 2_500_000_000L;
-
-    /**
-     * How long an isolated node waits if its verdicts would leave some groups unavailable. A partner that has all
-     * groups can then claim its verdicts first.
-     */
-    private static final long INCOMPLETE_PATIENCE_NANOS = 5_000_000_000L;
-
-    private static final long STUCK_NANOS = 5_000_000_000L;
 
     private final LifecycleContext context;
     private final RecordStore records;
@@ -63,7 +51,7 @@ final class PairArbiter {
                         .filter(pair -> pair.getValue().changing())
                         .map(pair -> Map.entry(pair.getKey(), pair.getValue()))
                         .toList(),
-                STUCK_NANOS,
+                RecoveryTimes.STUCK_CHANGE_NANOS,
                 context.nanos());
         // The winner uses its verdict even if the partner is back, because the partner could never win this pair.
         pairs.entrySet()
@@ -100,9 +88,11 @@ final class PairArbiter {
         if (present == 1
                 && !view.hasMajorities()
                 && !claimable.containsAll(context.node().unavailableGroups())) {
-            return INCOMPLETE_PATIENCE_NANOS;
+            return RecoveryTimes.INCOMPLETE_PATIENCE_NANOS;
         }
-        return 2 * present < view.members().size() ? MINORITY_PATIENCE_NANOS : PATIENCE_NANOS;
+        return 2 * present < view.members().size()
+                ? RecoveryTimes.MINORITY_PATIENCE_NANOS
+                : RecoveryTimes.VERDICT_PATIENCE_NANOS;
     }
 
     /** A verdict also decides the groups that its winner has not claimed yet, until the loser has seen the outcome. */

@@ -113,7 +113,7 @@ final class RecordMachine {
         }
         // If a member stays after all, the last batch must not end the cluster.
         if ((record.isSealed() && !view.isAllDraining()) || (record.isRebuilt() && record.allowsLog())) {
-            record.upload = "";
+            record.pending = PendingSave.NONE;
         }
         strangers.forEach(record::unlist);
     }
@@ -229,14 +229,14 @@ final class RecordMachine {
         }
     }
 
-    /** Stops all members from serving, or undoes that if the seal is empty. */
-    static void seal(ClusterRecord record, String cluster, String seal) {
-        record.upload = record.isRunning(cluster) ? seal : record.upload;
+    /** Stops all members from serving, or undoes that if the seal is {@link PendingSave#NONE}. */
+    static void seal(ClusterRecord record, String cluster, PendingSave seal) {
+        record.pending = record.isRunning(cluster) ? seal : record.pending;
     }
 
     /** Ends a cluster whose last writes were saved under the seal. */
-    static void end(ClusterRecord record, String cluster, String seal, Collection<String> sealed) {
-        if (record.isRunning(cluster) && record.upload.equals(seal)) {
+    static void end(ClusterRecord record, String cluster, PendingSave seal, Collection<String> sealed) {
+        if (record.isRunning(cluster) && record.pending.equals(seal)) {
             record.stop(true);
             sealed.forEach(record::unlist);
         }
@@ -491,10 +491,10 @@ final class RecordMachine {
         verdicts.secondWinners(known.verdicts).forEach(member -> rivals.add(MemberId.node(member)));
         if (!rivals.isEmpty()) {
             found.instances.values().removeIf(one -> rivals.contains(one.name()));
-            String upload = found.upload;
+            PendingSave pending = found.pending;
             found.recordLoss("the meeting place has lost a decision, so the instances " + rivals
                     + " have continued on their own. Their writes since then are missing");
-            found.upload = upload;
+            found.pending = pending;
         }
     }
 }

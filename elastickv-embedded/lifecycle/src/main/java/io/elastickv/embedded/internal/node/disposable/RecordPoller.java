@@ -27,12 +27,6 @@ final class RecordPoller {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordPoller.class);
 
-    /** The time between two polls while the cluster is changing or unhealthy. */
-    static final long STEP_MILLIS = 200;
-
-    /** The time between two polls in a healthy cluster. */
-    private static final long HEALTHY_NANOS = 2_000_000_000L;
-
     private static final int LASTING_CONFLICTS = 10;
 
     private final LifecycleContext context;
@@ -96,7 +90,7 @@ final class RecordPoller {
             try {
                 while (!driver.ask(LifecycleCore::hasEnded) && !node.hasEnded()) {
                     stepSafely();
-                    context.pause(STEP_MILLIS);
+                    context.pause(RecoveryTimes.BUSY_POLL_MILLIS);
                 }
                 unlistIfNeedless();
             } finally {
@@ -117,7 +111,7 @@ final class RecordPoller {
 
     /** Returns whether a recent poll of the record has succeeded. */
     boolean reachesMeetingPlace() {
-        return context.nanos() - answeredNanos < 2 * HEALTHY_NANOS;
+        return context.nanos() - answeredNanos < 2 * RecoveryTimes.HEALTHY_POLL_NANOS;
     }
 
     /** Returns whether the node must not serve until it has read the record again. */
@@ -240,7 +234,7 @@ final class RecordPoller {
 
     private void step() throws IOException {
         NodeView view = node.view();
-        if (isHealthy(view) && fence.isWithin(polled, HEALTHY_NANOS)) {
+        if (isHealthy(view) && fence.isWithin(polled, RecoveryTimes.HEALTHY_POLL_NANOS)) {
             return;
         }
         ClusterRecord record = poll(view);

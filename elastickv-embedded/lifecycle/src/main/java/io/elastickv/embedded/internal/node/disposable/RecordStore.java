@@ -109,6 +109,7 @@ final class RecordStore {
             String intact = entry != null && ClusterRecord.isIntact(entry.text()) ? entry.text() : null;
             ClusterRecord record = intact == null ? new ClusterRecord() : ClusterRecord.parse(intact);
             List<String> before = record.content();
+            List<String> inherited = record.brokenRules();
             inspection.inspect(known, record);
             if (intact == null && record.state == ClusterRecord.State.NEW) {
                 record = call(() -> LostRecord.rebuild(place, environment, entry != null, wallMillis.getAsLong()));
@@ -121,6 +122,7 @@ final class RecordStore {
             if (record.content().equals(before)) {
                 return remember(known, record);
             }
+            requireRules(record, inherited);
             record.revision++;
             record.highMillis = Math.max(record.highMillis, wallMillis.getAsLong());
             String text = record.toText(writer + "-" + writes.incrementAndGet());
@@ -129,6 +131,16 @@ final class RecordStore {
             }
         }
         throw new IOException("the cluster's record changed during each of " + MAX_ATTEMPTS + " attempts to write it");
+    }
+
+    /** Refuses a change that breaks a rule. A stored record that already breaks the rule must remain usable. */
+    private static void requireRules(ClusterRecord changed, List<String> inherited) {
+        List<String> broken = changed.brokenRules();
+        broken.removeAll(inherited);
+        if (!broken.isEmpty()) {
+            throw new IllegalStateException("The cluster's record was not written, because the change breaks the rules "
+                    + broken + ". Please report this bug.");
+        }
     }
 
     /** Keeps the record as the newest one, unless another thread has seen a later record in the meantime. */

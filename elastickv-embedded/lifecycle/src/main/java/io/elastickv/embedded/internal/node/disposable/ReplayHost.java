@@ -34,12 +34,12 @@ record ReplayHost(NodeAccess node, Room room, BooleanSupplier wanted, Consumer<R
 
     @Override
     public ShardStateMachine newMachine(int group) {
-        return node.restored().newMachine(group);
+        return node.replicas().restored().newMachine(group);
     }
 
     @Override
     public boolean isWanted() {
-        return wanted.getAsBoolean() && !node.hasEnded().getAsBoolean();
+        return wanted.getAsBoolean() && !node.host().hasEnded();
     }
 
     @Override

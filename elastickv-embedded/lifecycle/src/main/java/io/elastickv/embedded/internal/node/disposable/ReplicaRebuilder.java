@@ -142,7 +142,7 @@ final class ReplicaRebuilder {
 
     /** Takes over the outcome that the data directory records, and returns whether the rebuild is yet to begin. */
     private boolean resume(Rebuild rebuild) {
-        RebuiltReplicas.Stage stage = access.rebuilt().resume(rebuild);
+        RebuiltReplicas.Stage stage = access.replicas().rebuilt().resume(rebuild);
         if (stage == RebuiltReplicas.Stage.STARTED) {
             end(rebuild, Progress.DONE);
         } else if (stage == RebuiltReplicas.Stage.REFUSED) {
@@ -157,7 +157,7 @@ final class ReplicaRebuilder {
     }
 
     private void refuse(Rebuild rebuild, Progress progress, @Nullable String reason) {
-        access.rebuilt().refuse(rebuild);
+        access.replicas().rebuilt().refuse(rebuild);
         end(rebuild, progress);
         if (warnings.tryAcquire(context.nanos())) {
             LOG.warn("node {} cannot rebuild {}: {}", context.name(), GroupName.of(rebuild.group()), reason);
@@ -171,7 +171,7 @@ final class ReplicaRebuilder {
 
     private void continueAlone(List<Rebuild> rebuilds) {
         for (Rebuild rebuild : rebuilds) {
-            if (!access.rebuilt().continueAlone(rebuild)) {
+            if (!access.replicas().rebuilt().continueAlone(rebuild)) {
                 refuse(rebuild, Progress.IMPOSSIBLE, "the node has no replica with a state");
             }
         }
@@ -261,7 +261,7 @@ final class ReplicaRebuilder {
                     throw e;
                 }
                 // The outdated replica was the fallback for a damaged log, but all streams have now been read.
-                access.rebuilt().clear(rebuild);
+                access.replicas().rebuilt().clear(rebuild);
             }
         }
         return replay.build(group, host.with(new SnapshotMemory(room, room, DataSize.NONE)::checkRoom));
@@ -289,7 +289,8 @@ final class ReplicaRebuilder {
             refuse(rebuild, Progress.DAMAGED, "the shard was split or merged after its last state in the log");
             return;
         }
-        access.rebuilt()
+        access.replicas()
+                .rebuilt()
                 .install(rebuild, state, new EntryId(state.appliedIndex(), shipped.term(), shipped.configuration()));
         if (group != Catalog.GROUP && !owned.slots().isEmpty()) {
             access.context()

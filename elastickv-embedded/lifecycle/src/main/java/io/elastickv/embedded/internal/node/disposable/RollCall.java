@@ -13,40 +13,13 @@ import java.util.function.Consumer;
 
 /**
  * Finds out which instances are gone. A node in trouble opens a roll call in the record, and every instance that reads
- * the record answers there. An instance that has not answered after {@link #DURATION_NANOS} has not read the record
+ * the record answers there. An instance that has not answered after {@link RecoveryTimes#ROLL_CALL_NANOS} has not read the record
  * since the roll call was opened, so its {@link Fence} has closed. Used only by the polling thread.
  *
  * <p>An application that needs the cluster in order to start may crash before a roll call has ended. A young node
  * therefore notes in the record how long the roll call has lasted, and the next process continues from there.
  */
 final class RollCall {
-
-    static final long DURATION_NANOS = Fence.VALID_NANOS + 5_000_000_000L;
-
-    /** The duration after which the silent instances are fenced if their writes wait for the meeting place. */
-    private static final long STRICT_DURATION_NANOS = Fence.STRICT_NANOS + 1_000_000_000L;
-
-    /** How long the meeting place must have answered steadily, so that a healthy instance could have answered too. */
-    private static final long STEADY_NANOS = 4_000_000_000L;
-
-    /** How long a node waits for its trouble to pass before the node opens a roll call. */
-    private static final long PATIENCE_NANOS = 5_000_000_000L;
-
-    /** The patience of a member. Its stop may be running out of time, but a verdict should come first. */
-    private static final long MEMBER_PATIENCE_NANOS = 2_000_000_000L;
-    /** The patience of a young node that reaches no other node. */
-    private static final long SHORT_PATIENCE_NANOS = 1_000_000_000L;
-
-    /** How long a node must watch a roll call itself, so that it reaches the instances that cannot answer there. */
-    private static final long OWN_WATCH_NANOS = 2_000_000_000L;
-
-    private static final long YOUNG_NANOS = 30_000_000_000L;
-
-    /**
-     * The maximum time that one interval between polls adds to a roll call's duration. A longer interval may be an
-     * outage of the meeting place, during which the other instances cannot answer.
-     */
-    private static final long MAX_STEP_NANOS = 3_000_000_000L;
 
     private final long startNanos;
     private final Durations<Boolean> trouble = new Durations<>();
@@ -75,10 +48,10 @@ final class RollCall {
 
     /** Returns the change of the record that opens, repeats or closes the roll call, if one is necessary. */
     Optional<Consumer<ClusterRecord>> maintain(ClusterRecord seen, NodeView view, boolean inTrouble, long now) {
-        long stepNanos = Math.min(now - polledNanos, MAX_STEP_NANOS);
+        long stepNanos = Math.min(now - polledNanos, RecoveryTimes.MAX_STEP_NANOS);
         watchedNanos += stepNanos;
         ownWatchNanos += stepNanos;
-        steadyNanos = stepNanos == MAX_STEP_NANOS ? 0 : steadyNanos + stepNanos;
+        steadyNanos = stepNanos == RecoveryTimes.MAX_STEP_NANOS ? 0 : steadyNanos + stepNanos;
         polledNanos = now;
         if (seen.rollCall != number) {
             number = seen.rollCall;
@@ -91,19 +64,21 @@ final class RollCall {
         reached.addAll(view.connected());
         listed.addAll(seen.instances.keySet());
         listed.removeIf(id -> !seen.instances.containsKey(id) && !view.members().containsValue(id));
-        boolean young = now - startNanos < YOUNG_NANOS;
+        boolean young = now - startNanos < RecoveryTimes.YOUNG_NANOS;
         long patienceNanos = young && view.connected().isEmpty()
-                ? SHORT_PATIENCE_NANOS
-                : view.isInCluster() && seen.rebuildsGroups() ? MEMBER_PATIENCE_NANOS : PATIENCE_NANOS;
+                ? RecoveryTimes.SHORT_PATIENCE_NANOS
+                : view.isInCluster() && seen.rebuildsGroups()
+                        ? RecoveryTimes.MEMBER_PATIENCE_NANOS
+                        : RecoveryTimes.ROLL_CALL_PATIENCE_NANOS;
         boolean calls = trouble.lasting(Set.of(inTrouble), patienceNanos, now).contains(true);
         earlierNumber = inTrouble && earlierNumber >= 0 ? earlierNumber : number;
         // An instance may crash after it has answered, so a roll call is repeated for as long as the trouble lasts.
         boolean opens = calls
                 && (number == 0
-                        || watchedNanos >= 2 * DURATION_NANOS
+                        || watchedNanos >= 2 * RecoveryTimes.ROLL_CALL_NANOS
                         || isOutdated(seen, view)
                         || hasLostFounder(seen, view));
-        boolean closes = !inTrouble && number != 0 && watchedNanos >= 3 * DURATION_NANOS;
+        boolean closes = !inTrouble && number != 0 && watchedNanos >= 3 * RecoveryTimes.ROLL_CALL_NANOS;
         if (opens || closes) {
             long watched = number;
             return Optional.of(
@@ -135,7 +110,9 @@ final class RollCall {
         return founder != null
                 && !silence().unanswered(seen, false).contains(founder)
                 && watchedNanos
-                        >= (view.connected().contains(founder.name()) ? STRICT_DURATION_NANOS : SHORT_PATIENCE_NANOS);
+                        >= (view.connected().contains(founder.name())
+                                ? RecoveryTimes.STRICT_ROLL_CALL_NANOS
+                                : RecoveryTimes.SHORT_PATIENCE_NANOS);
     }
 
     private Optional<Consumer<ClusterRecord>> noteProgress(ClusterRecord seen, long seconds) {
@@ -150,9 +127,11 @@ final class RollCall {
     }
 
     Silence silence() {
-        Length length = watchedNanos >= DURATION_NANOS && ownWatchNanos >= OWN_WATCH_NANOS
+        Length length = watchedNanos >= RecoveryTimes.ROLL_CALL_NANOS && ownWatchNanos >= RecoveryTimes.OWN_WATCH_NANOS
                 ? Length.FULL
-                : watchedNanos >= STRICT_DURATION_NANOS && steadyNanos >= STEADY_NANOS ? Length.STRICT : Length.SHORT;
+                : watchedNanos >= RecoveryTimes.STRICT_ROLL_CALL_NANOS && steadyNanos >= RecoveryTimes.STEADY_NANOS
+                        ? Length.STRICT
+                        : Length.SHORT;
         return new Silence(number, length, Set.copyOf(reached));
     }
 

@@ -168,7 +168,8 @@ final class RunningNode implements LocalNode {
         if (joins.compareAndSet(false, true)) {
             Predicate<ClusterLayout> wanted =
                     layout -> "".equals(target) || layout.clusterIdText().equals(target);
-            node.entry().joinThrough(this::joinAddresses, wanted, node.open(), reason -> fail("refused: " + reason));
+            node.entry()
+                    .joinThrough(this::joinAddresses, wanted, node.host()::open, reason -> fail("refused: " + reason));
         }
     }
 
@@ -255,7 +256,8 @@ final class RunningNode implements LocalNode {
         node.entry().stop();
         context.router().hold();
         if (restored != null) {
-            node.restored()
+            node.replicas()
+                    .restored()
                     .adopt(
                             layoutToFound(),
                             restored.catalog(),
@@ -267,7 +269,7 @@ final class RunningNode implements LocalNode {
         CompletableFuture<Boolean> opened = new CompletableFuture<>();
         context.threads().control(() -> {
             try {
-                node.open().accept(layoutToFound());
+                node.host().open(layoutToFound());
             } finally {
                 opened.complete(true);
             }
@@ -395,7 +397,7 @@ final class RunningNode implements LocalNode {
     @Override
     public void enter(Stage stage) {
         if (stage == Stage.CLOSED) {
-            node.closeServices().run();
+            node.host().closeServices();
         } else if (stage == Stage.SEALED) {
             context.router().gate().close();
             if (!onEachReplica((host, done) -> host.group().afterPendingProposals(() -> endKeyLeases(host, done)))) {
@@ -435,11 +437,11 @@ final class RunningNode implements LocalNode {
     @Override
     public void fail(String reason) {
         context.router().gate().close();
-        node.fail().accept(reason);
+        node.host().fail(reason);
     }
 
     @Override
     public boolean hasEnded() {
-        return node.hasEnded().getAsBoolean();
+        return node.host().hasEnded();
     }
 }

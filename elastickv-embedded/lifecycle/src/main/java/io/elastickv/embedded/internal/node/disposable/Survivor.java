@@ -165,8 +165,8 @@ final class Survivor {
                 refused.add(group);
             }
         });
-        long room = access.memory()
-                .get()
+        long room = access.host()
+                .memory()
                 .map(memory -> Math.max(0, memory.limitBytes().orElse(Long.MAX_VALUE) - memory.usedBytes()))
                 .orElse(0L);
         CatalogState catalog = access.placement().catalog().state();

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
+import io.elastickv.embedded.internal.node.disposable.PendingSave.Kind;
 import io.elastickv.embedded.internal.node.replica.Rebuild;
 import io.elastickv.embedded.internal.raft.core.model.Pair;
 import java.io.IOException;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterRecordTest {
 
@@ -114,6 +117,22 @@ class ClusterRecordTest {
                 .withMessageContaining("newer");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "'', NONE, false",
+        "backup-7-0a1b2c3d, BACKUP, false",
+        "backup-7-0a1b2c3d-final, BACKUP, true",
+        "stop-0a1b-final, LAST_BATCH, true",
+        "due-12, BACKUP_DUE, false",
+        "due-12-final, BACKUP_DUE, true",
+        "due-rebuilt, REBUILT, false"
+    })
+    void theUploadsOfEarlierReleasesKeepTheirMeaningAndTheirText(String text, Kind kind, boolean seals) {
+        PendingSave parsed = PendingSave.parse(text);
+
+        assertThat(List.of(parsed.kind(), parsed.seals(), parsed.text())).isEqualTo(List.of(kind, seals, text));
+    }
+
     private static String mutate(String text, Random random) {
         int from = random.nextInt(text.length());
         int to = Math.min(text.length(), from + random.nextInt(4));
@@ -127,7 +146,8 @@ class ClusterRecordTest {
         record.cluster = word(random);
         record.founder = random.nextBoolean() ? "" : word(random);
         record.highMillis = random.nextLong();
-        record.upload = word(random);
+        record.pending = new PendingSave(
+                Kind.values()[random.nextInt(Kind.values().length)], word(random), random.nextBoolean());
         record.complete = random.nextBoolean();
         record.rollCall = random.nextLong();
         record.accepted = random.nextBoolean();

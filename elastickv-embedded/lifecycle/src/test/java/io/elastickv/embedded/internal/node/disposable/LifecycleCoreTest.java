@@ -83,7 +83,7 @@ class LifecycleCoreTest {
     private void joinUntilTheRollCallEnds() {
         join();
         record.openRollCall();
-        for (long waited = 0; waited < RollCall.DURATION_NANOS; waited += SECOND) {
+        for (long waited = 0; waited < RecoveryTimes.ROLL_CALL_NANOS; waited += SECOND) {
             poll(ALONE, State.JOINING);
         }
         assertThat(record.losses).isZero();

@@ -56,6 +56,9 @@ final class ModelRecord {
             try {
                 ClusterRecord copy = ClusterRecord.parse(text);
                 change.apply(copy);
+                if (!copy.brokenRules().isEmpty()) {
+                    throw new AssertionError(change + " breaks " + copy.brokenRules() + " in\n" + text);
+                }
                 return all.get(new ModelRecord(copy, all).text);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -61,6 +61,25 @@ class RecordRepairTest extends Environment {
         });
     }
 
+    @Test
+    void aChangeThatBreaksARuleIsNotWritten() throws IOException {
+        assertThatThrownBy(() -> records.update(record -> record.addFormer("today")))
+                .hasMessageContaining("a running cluster is not a former cluster");
+
+        assertThat(records.read().former).containsExactly("yesterday");
+    }
+
+    @Test
+    void aStoredRecordThatBreaksARuleCanStillBeChanged() throws IOException {
+        store(500, record -> {
+            record.start("today");
+            record.complete = true;
+        });
+
+        assertThat(RecordStore.standalone(Environment.SYSTEM, place).update(RecordMachine::accept).accepted)
+                .isTrue();
+    }
+
     /** Replaces the stored record, as a restore does. */
     private void store(long revision, Consumer<ClusterRecord> content) throws IOException {
         ClusterRecord record = new ClusterRecord();
@@ -184,7 +203,7 @@ class RecordRepairTest extends Environment {
     void aMemberReplacesARebuiltRecord() throws IOException {
         store(500, record -> {
             record.start("today");
-            record.upload = ClusterRecord.REBUILT;
+            record.pending = PendingSave.REBUILT;
         });
 
         assertThat(assertRepaired().members()).containsExactly(SELF, PARTNER);

@@ -40,7 +40,7 @@ class RollCallTest {
         }
 
         assertThat(silent).containsExactly(crashed);
-        assertThat(nanos).isGreaterThan(RollCall.DURATION_NANOS);
+        assertThat(nanos).isGreaterThan(RecoveryTimes.ROLL_CALL_NANOS);
     }
 
     @Test
