@@ -5,6 +5,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
@@ -29,6 +30,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -497,9 +499,11 @@ public final class RedisAdapter implements AutoCloseable {
          */
         public RedisAdapter start() {
             ServerConfig config = toConfig();
+            // The policy must apply to the first client's writes, because only marked keys are evicted.
             if (evictionPolicy != null) {
-                // The policy must apply to the first client's writes, because only marked keys are evicted.
                 KeyEviction.of(node).configure(evictionPolicy);
+            } else {
+                Environment.SYSTEM.await(KeyEviction.of(node).recall(), TimeUnit.SECONDS.toNanos(1));
             }
             RedisAdapter adapter = new RedisAdapter(new RedisServer(node, config));
             KeyspaceEvents events = keyspaceEvents;

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.zip.CRC32C;
@@ -161,5 +162,10 @@ public final class HiddenKeys {
         CRC32C crc = new CRC32C();
         crc.update(key, 0, key.length - Integer.BYTES);
         return (int) crc.getValue();
+    }
+
+    /** Returns the key of the stored value of the Redis setting {@code maxmemory-policy}. */
+    public static Bytes evictionPolicy() {
+        return of(SETTING, 0, "maxmemory-policy".getBytes(StandardCharsets.US_ASCII));
     }
 }

@@ -39,6 +39,11 @@ public interface KeyEviction {
         }
 
         @Override
+        public CompletableFuture<Boolean> recall() {
+            return CompletableFuture.completedFuture(true);
+        }
+
+        @Override
         public void touch(Bytes key) {}
 
         @Override
@@ -64,10 +69,13 @@ public interface KeyEviction {
     void configure(EvictionPolicy policy);
 
     /**
-     * Sets the cluster's policy, and waits until the connected nodes have adopted the policy. The future fails if the
-     * policy evicts keys and cluster version 4 does not become active.
+     * Sets and stores the cluster's policy, and waits until the connected nodes have adopted it. The future fails if
+     * the policy evicts keys and cluster version 4 does not become active.
      */
     CompletableFuture<@Nullable Void> change(EvictionPolicy policy);
+
+    /** Adopts the policy that {@link #change} has stored. The future never fails. */
+    CompletableFuture<Boolean> recall();
 
     /** Records that a Redis client has used a store key. This method is fast enough for an event loop. */
     void touch(Bytes key);

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A node's share of the knowledge that eviction needs: the cluster's policy, the keys that this node's clients have
- * used, and the number of evicted keys. The nodes exchange this knowledge directly, and store none of it. Thread-safe.
+ * used, and the number of evicted keys. The nodes exchange this knowledge directly, and store only the
+ * {@link StoredPolicy}. Thread-safe.
  *
  * <p>The nodes exchange nothing until somebody has chosen a policy.
  */
@@ -52,6 +53,7 @@ public final class NodeEviction implements KeyEviction {
     private final Store store;
     private final ReachableNodes peers;
     private final LongSupplier wallMillis;
+    private final StoredPolicy stored;
     private final AtomicLong evictedHere = new AtomicLong();
     private final Map<String, Long> evictedByPeers = new ConcurrentHashMap<>();
     private volatile Setting setting = Setting.DEFAULT;
@@ -71,8 +73,8 @@ public final class NodeEviction implements KeyEviction {
 
     /** Creates the service, registers its RPC handler, and lets the node's writes wait while eviction makes room. */
     public NodeEviction(Store store, ReachableNodes peers, LongSupplier wallMillis) {
-
         this.store = store;
+        this.stored = new StoredPolicy(store, this::adopt);
         this.peers = peers;
         this.wallMillis = wallMillis;
         this.shrinkingUntilNanos = store.nanoTime();
@@ -111,17 +113,26 @@ public final class NodeEviction implements KeyEviction {
         return supported
                 .thenCompose(active -> exchange(List.of()))
                 .thenCompose(answers -> {
-                    choose(policy);
-                    return exchange(List.of());
+                    Setting chosen = choose(policy);
+                    CompletableFuture<?> kept = stored.keep(chosen);
+                    return store.isActive(ClusterFeature.EVICTION)
+                            ? CompletableFuture.allOf(kept, exchange(List.of()))
+                            : completedFuture(null);
                 })
                 .<@Nullable Void>thenApply(answers -> null);
     }
 
-    private synchronized void choose(EvictionPolicy policy) {
-        adopt(new Setting(Math.max(setting.stamp() + 1, wallMillis.getAsLong()), policy));
+    @Override
+    public CompletableFuture<Boolean> recall() {
+        return stored.keep(Setting.DEFAULT);
     }
 
-    private synchronized void adopt(Setting heard) {
+    private synchronized Setting choose(EvictionPolicy policy) {
+        return adopt(new Setting(Math.max(setting.stamp() + 1, wallMillis.getAsLong()), policy));
+    }
+
+    /** Returns the latest choice, which may be the one that this node has heard. */
+    private synchronized Setting adopt(Setting heard) {
         Setting latest = setting.latest(heard);
         if (latest.policy() != setting.policy()) {
             progress = -1;
@@ -132,12 +143,14 @@ public final class NodeEviction implements KeyEviction {
             }
         }
         setting = latest;
+        return latest;
     }
 
     /** Tells the other nodes the policy and the number of evicted keys, so that nodes that start later learn both. */
     public void announce() {
         if (setting.stamp() != 0) {
             Futures.ignore(exchange(List.of()), "announcing the eviction policy");
+            stored.check();
         }
     }
 

@@ -29,17 +29,25 @@ record PeerMessage(Setting setting, long evictedKeys, List<Integer> numbers) imp
         Setting latest(Setting other) {
             return other.stamp > stamp || (other.stamp == stamp && other.policy.compareTo(policy) > 0) ? other : this;
         }
+
+        void writeTo(ByteWriter out) {
+            out.putVarint(stamp).putText(policy.toString());
+        }
+
+        static Setting read(ByteReader in) {
+            return new Setting(in.getVarint(), readPolicy(in));
+        }
     }
 
     @Override
     public void writeTo(ByteWriter out) {
-        out.putByte(VERSION).putVarint(setting.stamp()).putText(setting.policy().toString());
+        setting.writeTo(out.putByte(VERSION));
         out.putVarint(evictedKeys).putVarint(numbers.size()).putEach(numbers, out::putInt);
     }
 
     static PeerMessage read(ByteReader in) {
         return new PeerMessage(
-                new Setting(in.expectVersion(VERSION).getVarint(), readPolicy(in)),
+                Setting.read(in.expectVersion(VERSION)),
                 in.getVarint(),
                 in.getList(in.getCount(Integer.BYTES), in::getInt));
     }

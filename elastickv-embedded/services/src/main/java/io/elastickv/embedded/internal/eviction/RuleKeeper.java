@@ -3,15 +3,12 @@ package io.elastickv.embedded.internal.eviction;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
 import io.elastickv.api.KeySlot;
-import io.elastickv.api.PutOptions;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.VersionedValue;
-import io.elastickv.api.WriteResult;
+import io.elastickv.embedded.internal.client.Reconciler;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
-import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.CacheEntryKind;
@@ -23,7 +20,6 @@ import io.elastickv.embedded.internal.watch.EntryPage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +31,6 @@ import org.slf4j.LoggerFactory;
 final class RuleKeeper implements OpenCache {
     private static final Logger LOG = LoggerFactory.getLogger(RuleKeeper.class);
     private static final long MAX_WAIT_NANOS = 2_000_000_000L;
-    private static final long RETRY_NANOS = 1_000_000_000L;
 
     /** The search for entries reads ranges of slots that grow by this factor, and so transfers only a few values. */
     private static final int GROWTH = 8;
@@ -44,35 +39,33 @@ final class RuleKeeper implements OpenCache {
     private final String map;
     private final Bytes key;
     private final OncePerInterval repetitions;
+    private final Reconciler reconciler;
     private final CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
-
-    /** The number of requests that no finished update has covered. Only one update runs at a time. */
-    private final AtomicInteger requests = new AtomicInteger();
 
     private volatile @Nullable CacheRule setting;
     private volatile @Nullable CacheRule chosen;
     private volatile boolean holdsCopies;
-    private volatile boolean closed;
 
     private RuleKeeper(Store store, String map, @Nullable CacheRule setting) {
         this.store = store.patient().evenIfFull().direct();
         this.map = map;
         this.key = StoredRules.keyOf(map);
         this.setting = setting;
+        this.reconciler = new Reconciler(this.store, "the eviction rule of " + map, this::update);
         this.repetitions = OncePerInterval.delayed(Duration.ofSeconds(10), store.nanoTime());
     }
 
     static OpenCache start(Store store, String map, @Nullable CacheRule setting) {
         RuleKeeper keeper = new RuleKeeper(store, map, setting);
         store.after(MAX_WAIT_NANOS, () -> keeper.waitEnded.complete(true));
-        keeper.request();
+        keeper.reconciler.request();
         return keeper;
     }
 
     @Override
     public CacheRule rule() {
         if (repetitions.tryAcquire(store.nanoTime())) {
-            request();
+            reconciler.request();
         }
         CacheRule own = setting;
         CacheRule last = chosen;
@@ -95,7 +88,7 @@ final class RuleKeeper implements OpenCache {
         if (!holdsCopies) {
             holdsCopies = true;
             if (chosen != CacheRule.DEFAULT) {
-                request();
+                reconciler.request();
             }
         }
     }
@@ -104,38 +97,19 @@ final class RuleKeeper implements OpenCache {
     public void alwaysGiveWay() {
         if (setting != CacheRule.REGION) {
             setting = CacheRule.REGION;
-            request();
+            reconciler.request();
         }
     }
 
     @Override
     public void close() {
-        closed = true;
+        reconciler.close();
     }
 
-    private void request() {
-        if (requests.getAndIncrement() == 0) {
-            update();
-        }
-    }
-
-    private void update() {
-        int covered = requests.get();
-        Futures.consume(
-                Futures.guarded(() -> store.async().get(key))
-                        .thenCompose(
-                                found -> choose(StoredRules.decode(found)).thenCompose(rule -> adopt(found, rule))),
-                adopted -> {
-                    if (!adopted || requests.addAndGet(-covered) > 0) {
-                        update();
-                    }
-                },
-                failure -> {
-                    LOG.debug("The eviction rule of {} could not be updated.", map, failure);
-                    if (!closed && !store.hasEnded()) {
-                        store.after(RETRY_NANOS, this::update);
-                    }
-                });
+    private CompletableFuture<Boolean> update() {
+        return store.async()
+                .get(key)
+                .thenCompose(found -> choose(StoredRules.decode(found)).thenCompose(rule -> adopt(found, rule)));
     }
 
     private CompletableFuture<CacheRule> choose(CacheRule stored) {
@@ -200,7 +174,10 @@ final class RuleKeeper implements OpenCache {
         // A cache of 0.4.0 that receives only conditional writes holds state, so its old entries must stay.
         CacheRule after =
                 rule == CacheRule.INHERITED_ON && before != rule && !holdsCopies ? CacheRule.INHERITED_UNDECIDED : rule;
-        return (after == before ? completedFuture(true) : replace(found, after)).thenApply(stored -> {
+        CompletableFuture<Boolean> written = after == before
+                ? completedFuture(true)
+                : Reconciler.replace(store, key, found, after == CacheRule.DEFAULT ? null : StoredRules.encode(after));
+        return written.thenApply(stored -> {
             if (stored) {
                 if (after != before && after == CacheRule.INHERITED_OFF) {
                     LOG.info(
@@ -213,19 +190,5 @@ final class RuleKeeper implements OpenCache {
             }
             return stored;
         });
-    }
-
-    private CompletableFuture<Boolean> replace(Optional<VersionedValue> found, CacheRule rule) {
-        Condition unchanged = found.isEmpty()
-                ? Condition.absent()
-                : Condition.versionIs(found.get().version());
-        CompletableFuture<WriteResult> write = rule == CacheRule.DEFAULT
-                ? store.async().delete(key, unchanged)
-                : store.async()
-                        .put(
-                                key,
-                                StoredRules.encode(rule),
-                                PutOptions.defaults().when(unchanged));
-        return write.thenApply(WriteResult::applied);
     }
 }

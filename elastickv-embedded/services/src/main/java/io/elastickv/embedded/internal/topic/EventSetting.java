@@ -4,20 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.client.Reconciler;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.field.KeySelector;
-import io.elastickv.embedded.internal.common.Backoff;
-import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.KeyspaceEvents;
 import io.elastickv.embedded.internal.shared.Message;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A node's copy of the cluster-wide setting for keyspace notifications, which is stored in a hidden entry. The node
@@ -26,13 +22,11 @@ import org.slf4j.LoggerFactory;
  * clusters never use the setting. Thread-safe.
  */
 final class EventSetting {
-    private static final Logger LOG = LoggerFactory.getLogger(EventSetting.class);
 
     private final Store store;
     private final ChangePolls polls;
     private final TopicPeers peers;
-    private final AtomicBoolean refreshing = new AtomicBoolean();
-    private volatile boolean refreshWanted;
+    private final Reconciler reader;
     private volatile KeyspaceEvents current = KeyspaceEvents.NONE;
 
     /** The version of the entry that {@link #current} came from. */
@@ -42,6 +36,14 @@ final class EventSetting {
         this.store = store;
         this.polls = polls;
         this.peers = peers;
+        this.reader = reconciler(this::read);
+    }
+
+    private Reconciler reconciler(Supplier<CompletableFuture<Boolean>> pass) {
+        return new Reconciler(
+                store,
+                "the setting for keyspace notifications",
+                () -> pass.get().thenApply(announced -> true));
     }
 
     private static Bytes key() {
@@ -63,7 +65,7 @@ final class EventSetting {
     /** Uses a setting on this node at once, and keeps trying to store it. */
     void configure(KeyspaceEvents events) {
         current = events;
-        untilDone(() -> write(store, events), () -> {});
+        reconciler(() -> write(store, events)).request();
     }
 
     /** Adopts a setting and passes it on to the other nodes, unless this node already knows it or a later setting. */
@@ -81,16 +83,7 @@ final class EventSetting {
 
     /** Reads the stored setting, in case this node has missed an announcement. Concurrent calls share one read. */
     void refresh() {
-        refreshWanted = true;
-        if (refreshing.compareAndSet(false, true)) {
-            refreshWanted = false;
-            untilDone(this::read, () -> {
-                refreshing.set(false);
-                if (refreshWanted) {
-                    refresh();
-                }
-            });
-        }
+        reader.request();
     }
 
     private CompletableFuture<Boolean> read() {
@@ -109,15 +102,6 @@ final class EventSetting {
                         .putIfAbsent(key(), Bytes.utf8(events.toString()))
                         .thenCompose(result -> read())
                 : completedFuture(false);
-    }
-
-    private void untilDone(Supplier<CompletableFuture<Boolean>> attempt, Runnable then) {
-        Futures.consume(Futures.guarded(attempt), done -> then.run(), failure -> {
-            LOG.debug("the setting for keyspace notifications is not available; retrying", failure);
-            if (!store.hasEnded()) {
-                store.after(Backoff.SLOW.firstNanos(), () -> untilDone(attempt, then));
-            }
-        });
     }
 
     /**

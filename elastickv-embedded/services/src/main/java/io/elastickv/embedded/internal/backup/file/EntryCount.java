@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.backup.file;
 
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import java.util.Arrays;
 
 /**
  * Counts the application's entries among the entries of a backup file. The file also contains system entries, such as
@@ -28,7 +30,8 @@ public final class EntryCount {
     /**
      * Returns whether an import needs the entry with the given key. The messages of topics are not restored, because
      * subscribers would receive the messages again. The marks of evictable keys are not restored, because a mark is
-     * valid only for the write that created the mark.
+     * valid only for the write that created the mark. The eviction policy is not restored, because an import
+     * must not make a cluster delete keys.
      */
     static boolean isRestored(byte[] key) {
         byte space = HiddenKeys.spaceOf(key);
@@ -36,7 +39,8 @@ public final class EntryCount {
                 && space != HiddenKeys.MESSAGE
                 && space != HiddenKeys.IMPORT
                 && space != HiddenKeys.MEMBERS
-                && space != HiddenKeys.MARK;
+                && space != HiddenKeys.MARK
+                && !(space == HiddenKeys.SETTING && Arrays.equals(key, UnsafeBytes.array(HiddenKeys.evictionPolicy())));
     }
 
     /** Returns whether an import would write hidden entries. */

@@ -1,0 +1,101 @@
+package io.elastickv.embedded.internal.eviction;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.client.Reconciler;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.eviction.PeerMessage.Setting;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.EvictionPolicy;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
+
+/**
+ * Keeps the policy of {@code CONFIG SET} in a hidden entry, so that the policy survives a restart of all nodes. A
+ * builder sets its policy at every start, so that policy only deletes the entry. Thread-safe.
+ */
+final class StoredPolicy {
+    private static final Bytes KEY = HiddenKeys.evictionPolicy();
+    private static final int VERSION = 1;
+
+    /** Neither a start nor a command waits longer for the entry, because its shard may be unavailable. */
+    private static final long WAIT_NANOS = 1_000_000_000L;
+
+    private final Store store;
+    private final UnaryOperator<Setting> offer;
+    private final Reconciler reconciler;
+
+    /** The latest choice that is known to come from {@code CONFIG SET}. */
+    private final AtomicReference<Setting> lasting = new AtomicReference<>(Setting.DEFAULT);
+
+    /** @param offer tells the node a choice, and returns the latest choice that the node knows */
+    StoredPolicy(Store store, UnaryOperator<Setting> offer) {
+        this.store = store.evenIfFull();
+        this.offer = offer;
+        this.reconciler = new Reconciler(store, "the stored eviction policy", this::reconcile);
+    }
+
+    /** Stores a choice. The future also completes after a second, and the attempts then continue in the background. */
+    CompletableFuture<Boolean> keep(Setting chosen) {
+        lasting.accumulateAndGet(chosen, Setting::latest);
+        CompletableFuture<Boolean> done = reconciler.whenDone();
+        Runnable cancel = store.after(WAIT_NANOS, () -> done.complete(false));
+        return done.whenComplete((stored, failure) -> cancel.run());
+    }
+
+    /** Repairs an entry that is outdated or was flushed. Reads this node's replica, which wakes no shard. */
+    void check() {
+        if (store.isActive(ClusterFeature.EVICTION) && store.shards().localReplica(KeySlot.of(KEY)) != null) {
+            Futures.ignore(
+                    store.async().get(KEY, ReadConsistency.local()).thenAccept(found -> {
+                        Setting stored = decode(found);
+                        if (!stored.equals(wantedAfter(stored))) {
+                            reconciler.request();
+                        }
+                    }),
+                    "checking the stored eviction policy");
+        }
+    }
+
+    /** Takes note of the stored choice, and returns the choice that should be stored. */
+    private Setting wantedAfter(Setting stored) {
+        Setting latest = lasting.accumulateAndGet(stored, Setting::latest);
+        return offer.apply(stored).equals(latest) && latest.policy() != EvictionPolicy.NONE ? latest : Setting.DEFAULT;
+    }
+
+    private CompletableFuture<Boolean> reconcile() {
+        return store.whenActive(ClusterFeature.HIDDEN_KEYS)
+                .thenCompose(active -> store.async().get(KEY))
+                .thenCompose(found -> {
+                    Setting stored = decode(found);
+                    Setting wanted = wantedAfter(stored);
+                    return stored.equals(wanted)
+                            ? completedFuture(true)
+                            : Reconciler.replace(
+                                    store, KEY, found, wanted.equals(Setting.DEFAULT) ? null : encode(wanted));
+                });
+    }
+
+    private static Bytes encode(Setting setting) {
+        return UnsafeBytes.wrap(ByteWriter.encode(out -> setting.writeTo(out.putByte(VERSION))));
+    }
+
+    private static Setting decode(Optional<VersionedValue> found) {
+        return found.map(entry -> ByteReader.decode(
+                        "the stored eviction policy",
+                        UnsafeBytes.array(entry.value()),
+                        in -> Setting.read(in.expectVersion(VERSION))))
+                .orElse(Setting.DEFAULT);
+    }
+}
