@@ -44,7 +44,12 @@
         <module>elastickv-redis-adapter</module>
         <module>elastickv-jgroups-raft</module>
         <module>elastickv-rocksdb</module>
+        <!-- This module comes early, because its tests mostly wait for their server, and the starter depends on it. -->
+        <module>elastickv-s3</module>
+        <module>elastickv-lua</module>
+        <module>elastickv-status</module>
         <module>integrations</module>
+        <module>tests</module>
         <module>elastickv-cli</module>
         <module>samples</module>
         <module>benchmarks</module>

@@ -63,6 +63,11 @@
             </dependency>
             <dependency>
                 <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-hibernate</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-jcache</artifactId>
                 <version>${project.version}</version>
             </dependency>

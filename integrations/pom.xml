@@ -19,25 +19,18 @@
         <maven.install.skip>true</maven.install.skip>
     </properties>
     <modules>
-        <!-- This module comes first, because its tests mostly wait for their server, and the starter depends on it. -->
-        <module>elastickv-s3</module>
         <module>elastickv-bucket4j</module>
-        <module>elastickv-class-path</module>
         <module>elastickv-codecs</module>
-        <module>elastickv-hibernate-tests</module>
-        <module>elastickv-hibernate-7-tests</module>
+        <module>elastickv-hibernate</module>
         <module>elastickv-jcache</module>
         <module>elastickv-junit</module>
-        <module>elastickv-lua</module>
         <module>elastickv-micrometer</module>
-        <module>elastickv-redis-libraries</module>
         <module>elastickv-shedlock</module>
         <module>elastickv-spring-boot-starter</module>
         <module>elastickv-spring-boot-test</module>
         <module>elastickv-spring-cache</module>
         <module>elastickv-spring-integration</module>
         <module>elastickv-spring-session</module>
-        <module>elastickv-status</module>
         <module>elastickv-vertx</module>
     </modules>
 </project>

@@ -33,12 +33,6 @@
             <artifactId>caffeine</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- UpgradeFromReleaseIT compiles and runs the previous release, which depends on this library. -->
-        <dependency>
-            <groupId>org.jgroups</groupId>
-            <artifactId>jgroups-raft</artifactId>
-            <scope>test</scope>
-        </dependency>
         <dependency>
             <groupId>com.google.guava</groupId>
             <artifactId>guava-testlib</artifactId>

@@ -32,10 +32,9 @@
             <artifactId>slf4j-api</artifactId>
         </dependency>
         <dependency>
-            <groupId>org.hibernate.orm</groupId>
-            <artifactId>hibernate-jcache</artifactId>
-            <version>${hibernate.version}</version>
-            <scope>provided</scope>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-hibernate</artifactId>
+            <version>${project.version}</version>
         </dependency>
         <dependency>
             <groupId>javax.cache</groupId>

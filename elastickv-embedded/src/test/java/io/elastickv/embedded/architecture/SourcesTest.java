@@ -18,7 +18,7 @@ final class SourcesTest {
     /** Returns the Java files in the given folder of every module. */
     static List<Path> sources(String folder) throws IOException {
         List<Path> found = new ArrayList<>();
-        for (String parent : List.of("..", ".", "../integrations", "../benchmarks", "../samples")) {
+        for (String parent : List.of("..", ".", "../integrations", "../tests", "../benchmarks", "../samples")) {
             try (Stream<Path> modules = Files.list(Path.of(parent))) {
                 for (Path root : modules.map(module -> module.resolve(folder))
                         .filter(Files::isDirectory)
