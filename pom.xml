@@ -959,7 +959,7 @@
                                         <exclude>**/*$*</exclude>
                                         <exclude>%regex[.*/embedded/architecture/.*]</exclude>
                                         <exclude>%regex[.*/embedded/internal/(collection|command|shard|transport)/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/node/(control|disposable|replica)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/\w+/(control|disposable|replica)/.*]</exclude>
                                         <exclude>**/ReadmeTest*</exclude>
                                     </excludes>
                                 </configuration>

@@ -1,6 +1,6 @@
 package io.elastickv.embedded;
 
-import io.elastickv.embedded.internal.node.directory.DataDirectory;
+import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

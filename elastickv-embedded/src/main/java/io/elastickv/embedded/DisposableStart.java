@@ -2,11 +2,11 @@ package io.elastickv.embedded;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.common.NodeNames;
-import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.NodeEnvironment;
-import io.elastickv.embedded.internal.node.directory.DataDirectory;
-import io.elastickv.embedded.internal.node.directory.NodeDirectory;
-import io.elastickv.embedded.internal.node.disposable.InstanceDirectory;
+import io.elastickv.embedded.internal.lifecycle.disposable.InstanceDirectory;
+import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.replicas.base.NodeEnvironment;
+import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
+import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.shared.DirectoryInUseException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.TransportException;

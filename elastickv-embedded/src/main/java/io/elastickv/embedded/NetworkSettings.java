@@ -1,8 +1,8 @@
 package io.elastickv.embedded;
 
-import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.directory.DataDirectory;
-import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
+import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.shared.Placeholders;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;

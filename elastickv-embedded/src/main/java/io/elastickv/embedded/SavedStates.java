@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
 import io.elastickv.api.BackupInfo;
-import io.elastickv.embedded.internal.node.disposable.SavedStateReader;
+import io.elastickv.embedded.internal.lifecycle.disposable.SavedStateReader;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;

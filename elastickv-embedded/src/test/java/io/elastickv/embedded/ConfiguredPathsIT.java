@@ -11,7 +11,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.embedded.internal.common.Environment;
-import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.elastickv.jgroupsraft;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.replicas.replica.LocalShard;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

@@ -16,7 +16,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.StorageEngine;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.io.IOException;
 import java.nio.file.Path;

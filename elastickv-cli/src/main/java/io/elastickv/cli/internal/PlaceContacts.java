@@ -1,7 +1,7 @@
 package io.elastickv.cli.internal;
 
 import io.elastickv.embedded.MeetingPlace;
-import io.elastickv.embedded.internal.node.disposable.RecordLookups;
+import io.elastickv.embedded.internal.lifecycle.disposable.RecordLookups;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.io.IOException;
 import java.net.DatagramSocket;

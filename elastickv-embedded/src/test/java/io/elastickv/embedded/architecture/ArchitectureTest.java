@@ -24,10 +24,15 @@ import io.elastickv.api.OperationInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.internal.common.GroupName;
+import java.io.File;
+import java.io.IOException;
 import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -48,15 +53,15 @@ final class ArchitectureTest {
             "engine.replica",
             "engine",
             "node",
-            "node.disposable",
-            "node.shipping",
-            "node.placement",
-            "node.membership",
-            "node.control",
-            "node.replica",
-            "node.checkpoint",
-            "node.directory",
-            "node.base",
+            "lifecycle.disposable",
+            "lifecycle.shipping",
+            "lifecycle.placement",
+            "lifecycle.membership",
+            "replicas.control",
+            "replicas.replica",
+            "replicas.checkpoint",
+            "replicas.directory",
+            "replicas.base",
             "backup",
             "meeting",
             "map",
@@ -80,6 +85,7 @@ final class ArchitectureTest {
             "placement.plan",
             "client",
             "routing",
+            "routing.leader",
             "shard",
             "servicestate",
             "collection",
@@ -103,6 +109,26 @@ final class ArchitectureTest {
     private static final Set<String> REPLICATED_STATE = Set.of("lock.state", "transaction.state", "watch.state");
 
     private static final String TRANSPORT = "transport";
+
+    /** The internal classes that adapters may use besides {@code shared} and the data types in {@code collection}. */
+    private static final Set<String> UTILITIES_OF_ADAPTERS = Set.of(
+            "codec.ByteReader",
+            "codec.ByteWriter",
+            "codec.MalformedMessageException",
+            "codec.Writable",
+            "common.Backoff",
+            "common.BatchTrigger",
+            "common.Batcher",
+            "common.Environment",
+            "common.Futures",
+            "common.OncePerInterval",
+            "files.FileTrees",
+            "heap.HeapAccount",
+            "heap.HeapBudget",
+            "heap.HeapUse",
+            "meeting.JdbcMeetingPlace",
+            "transport.LinkFilter",
+            "transport.SimulatedNetwork");
 
     private static JavaClasses classes;
 
@@ -187,6 +213,22 @@ final class ArchitectureTest {
 
             check(noClasses().that(in(layer)).should().dependOnClassesThat(resideInAPackage(API)));
         }
+    }
+
+    @Test
+    void adaptersUseOnlyTheirDeclaredInterface() throws IOException {
+        Pattern reference = Pattern.compile(Pattern.quote(INTERNAL) + "((?:[a-z]+\\.)+[A-Z]\\w*)");
+        Set<String> used = new TreeSet<>();
+        for (Path file : SourcesTest.sources("src/main")) {
+            String module = file.toString().replace(File.separatorChar, '/').replaceFirst("/src/main/.*", "");
+            if (module.matches("\\.\\./(integrations/.*|elastickv-(redis-adapter|lua|s3|status))")) {
+                reference.matcher(Files.readString(file)).results().forEach(match -> used.add(match.group(1)));
+            }
+        }
+        assertThat(used).contains("shared.NodeInternals");
+        used.removeIf(name -> name.startsWith("shared.") || name.startsWith("collection."));
+
+        assertThat(used).containsExactlyInAnyOrderElementsOf(UTILITIES_OF_ADAPTERS);
     }
 
     @Test
@@ -351,7 +393,7 @@ final class ArchitectureTest {
 
     @Test
     void onlyTheRecordMachineChangesTheDecisionsInTheRecord() {
-        JavaClass record = classes.get(INTERNAL + "node.disposable.ClusterRecord");
+        JavaClass record = classes.get(INTERNAL + "lifecycle.disposable.ClusterRecord");
         Set<String> bookkeeping = Set.of("revision", "highMillis", "secret", "version", "logged", "backups", "pending");
 
         assertThat(record.getAccessesToSelf().stream()

@@ -84,7 +84,7 @@ public final class CorruptionMatrix implements AutoCloseable {
     private final ListAppender<ILoggingEvent> said = new ListAppender<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.elastickv");
     private final Logger fetches =
-            (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.checkpoint.SnapshotFetch");
+            (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.replicas.checkpoint.SnapshotFetch");
     private final boolean verbose;
     private final List<String> complaints = new ArrayList<>();
     private @Nullable Damage last;

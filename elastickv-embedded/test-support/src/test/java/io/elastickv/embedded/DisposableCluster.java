@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
-import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.io.IOException;

@@ -8,8 +8,8 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -147,16 +147,26 @@ final class DisposableProcess {
         }
         int wanted = Math.min(names.size(), node.cluster().replicationFactor());
         boolean isChanging = node.cluster().operations().stream().anyMatch(OperationInfo::isRunning);
-        for (ShardHost host : ((EmbeddedNode) node).hosts().values()) {
-            Configuration configuration = host.group().status().committedConfiguration();
+        for (Object host : ((EmbeddedNode) node).hosts().values()) {
+            ReplicaGroup group = groupOf(host);
+            Configuration configuration = group.status().committedConfiguration();
             // The replicas of a node on probation may stay learners.
             if (configuration.voters().size() < Math.min(2, wanted)
                     || configuration.members().size() < wanted
                     || (!configuration.learners().isEmpty() && isChanging)
                     || !configuration.members().stream().map(MemberId::node).allMatch(names::contains)) {
-                return GroupName.of(host.group().groupId()) + " has " + configuration;
+                return GroupName.of(group.groupId()) + " has " + configuration;
             }
         }
         return OK;
+    }
+
+    /** This class also runs on the releases, whose {@code ShardHost} is in another package. */
+    private static ReplicaGroup groupOf(Object host) {
+        try {
+            return (ReplicaGroup) host.getClass().getMethod("group").invoke(host);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("ShardHost has no method group", e);
+        }
     }
 }

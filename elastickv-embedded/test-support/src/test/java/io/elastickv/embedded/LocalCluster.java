@@ -6,7 +6,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -110,7 +110,7 @@ public final class ProcessNode {
             settings.put(arg.substring(0, equals), arg.substring(equals + 1));
         }
         // Logs how much state was loaded and how long the loading took.
-        ((Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.replica.ShardFactory"))
+        ((Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.replicas.replica.ShardFactory"))
                 .setLevel(Level.DEBUG);
         if (settings.containsKey("loadClasses")) {
             LibraryClasses.loadAll();

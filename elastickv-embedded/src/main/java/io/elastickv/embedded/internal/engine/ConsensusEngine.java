@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.engine;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

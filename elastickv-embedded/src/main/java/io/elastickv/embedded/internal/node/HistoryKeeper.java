@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.memory.HistoryBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
-import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.replicas.replica.LocalShard;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;

@@ -1,7 +1,7 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
 import io.elastickv.embedded.internal.engine.BatchingRpc;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.PendingCalls;
 import io.elastickv.embedded.internal.transport.Responder;

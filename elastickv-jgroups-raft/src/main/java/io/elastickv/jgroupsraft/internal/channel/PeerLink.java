@@ -1,6 +1,6 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import io.elastickv.embedded.internal.transport.PendingCalls;
 import io.elastickv.jgroupsraft.internal.channel.frame.Frame;
 import io.elastickv.jgroupsraft.internal.channel.frame.Item;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Environment;
-import io.elastickv.embedded.internal.node.directory.CheckedText;
-import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.raft.log.LogIoException;
 import io.elastickv.embedded.internal.raft.log.QuietLog;
+import io.elastickv.embedded.internal.replicas.directory.CheckedText;
+import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

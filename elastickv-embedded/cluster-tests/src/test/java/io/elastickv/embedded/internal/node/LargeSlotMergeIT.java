@@ -23,7 +23,7 @@ import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.heap.HeapBudget;
-import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
+import io.elastickv.embedded.internal.replicas.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;

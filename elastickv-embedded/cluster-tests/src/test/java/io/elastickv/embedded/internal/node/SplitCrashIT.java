@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.node.directory.CheckedText;
-import io.elastickv.embedded.internal.node.directory.HeldReplicas;
-import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
+import io.elastickv.embedded.internal.replicas.directory.CheckedText;
+import io.elastickv.embedded.internal.replicas.directory.HeldReplicas;
+import io.elastickv.embedded.internal.replicas.directory.SplitOrigin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

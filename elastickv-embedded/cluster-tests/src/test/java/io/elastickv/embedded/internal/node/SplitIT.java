@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.FailedGroups;
+import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -20,7 +20,7 @@ import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.io.IOException;

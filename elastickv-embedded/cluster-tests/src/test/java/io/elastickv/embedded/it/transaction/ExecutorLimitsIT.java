@@ -15,7 +15,7 @@ import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.ServicesFixture;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.time.Duration;

@@ -17,7 +17,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.replicas.replica.LocalShard;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.raft.HeldLeases;
 import io.elastickv.embedded.internal.raft.ManualLoop;
 import io.elastickv.embedded.internal.raft.core.LocalLeases;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.client;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

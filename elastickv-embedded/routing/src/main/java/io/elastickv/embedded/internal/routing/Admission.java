@@ -4,6 +4,7 @@ import io.elastickv.api.CallMetrics;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.heap.HeapAccount;
 import io.elastickv.embedded.internal.heap.HeapUse;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
+
 /**
  * Tells a request that waits in a long queue from a request that was lost (ADR 0085). Must be used on the event loop of
  * the shard's client.

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;

@@ -12,6 +12,8 @@ import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -275,7 +277,7 @@ final class Attempts {
     private WaitTerms termsOf(ShardOperation operation, boolean local) {
         boolean needsLog = operation instanceof ShardOperation.Write write && write.needsResultFromLog;
         return (local || operation.leadersQueue) && !needsLog
-                ? WaitTerms.of(operation, loop.nowNanos())
+                ? WaitTerms.of(operation.startNanos, operation.deadlineNanos, operation.ticket, loop.nowNanos())
                 : WaitTerms.UNSTATED;
     }
 

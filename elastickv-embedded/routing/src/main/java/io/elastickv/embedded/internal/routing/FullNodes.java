@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.heap.HeapAccount;
 import io.elastickv.embedded.internal.heap.HeapUse;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import io.elastickv.embedded.internal.shared.FullNode;
 import java.nio.ByteBuffer;
 import java.time.Duration;

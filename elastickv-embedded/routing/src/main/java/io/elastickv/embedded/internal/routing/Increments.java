@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.common.Batcher;
 import io.elastickv.embedded.internal.routing.ShardOperation.Write;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.BitSet;

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.routing.KeyLeaseProtocol.Fetch;
 import io.elastickv.embedded.internal.routing.KeyLeaseProtocol.Fetched;
 import io.elastickv.embedded.internal.routing.KeyLeaseProtocol.Invalidation;
 import io.elastickv.embedded.internal.routing.KeyLeaseProtocol.Request;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ChangedParts;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;

@@ -10,6 +10,8 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ChangedParts;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.Rpc;

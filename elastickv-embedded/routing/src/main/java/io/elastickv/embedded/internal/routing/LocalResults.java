@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.TransactionPhase;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.LeaseKeeper;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import java.util.ArrayList;
 import java.util.List;
 

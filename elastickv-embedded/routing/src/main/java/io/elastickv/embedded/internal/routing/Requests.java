@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.ClusterFeature;

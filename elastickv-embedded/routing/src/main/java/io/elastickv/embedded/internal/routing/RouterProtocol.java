@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

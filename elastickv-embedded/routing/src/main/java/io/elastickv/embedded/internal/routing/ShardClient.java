@@ -10,6 +10,8 @@ import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;

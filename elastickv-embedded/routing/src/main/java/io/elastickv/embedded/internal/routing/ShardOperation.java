@@ -6,6 +6,8 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.query.Execution;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import java.util.List;

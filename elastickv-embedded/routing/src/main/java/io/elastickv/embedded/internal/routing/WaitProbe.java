@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.LoopDelays;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shared.WaitCause;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;

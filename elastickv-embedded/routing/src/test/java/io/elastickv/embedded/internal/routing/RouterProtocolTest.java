@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;

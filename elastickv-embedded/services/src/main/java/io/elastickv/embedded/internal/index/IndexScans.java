@@ -19,7 +19,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.index.Matches.Match;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.raft.ReadLease;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
-import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.AppliedState;
 import java.util.List;
 import java.util.Objects;

@@ -4,7 +4,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.heap.HeapAccount;
 import io.elastickv.embedded.internal.heap.HeapUse;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

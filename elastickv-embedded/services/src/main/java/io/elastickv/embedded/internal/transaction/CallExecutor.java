@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.common.BatchTrigger;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.heap.HeapAccount;
 import io.elastickv.embedded.internal.heap.HeapUse;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transaction.draft.ConflictHistory;
 import java.time.Duration;

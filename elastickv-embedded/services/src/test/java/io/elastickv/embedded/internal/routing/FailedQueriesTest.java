@@ -9,6 +9,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;

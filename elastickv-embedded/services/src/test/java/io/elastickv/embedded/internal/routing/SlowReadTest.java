@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.file.Path;

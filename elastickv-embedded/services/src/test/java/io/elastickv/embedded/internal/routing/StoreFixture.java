@@ -26,6 +26,7 @@ import io.elastickv.embedded.internal.raft.core.model.RestoredState;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shared.ExpiryChecks;

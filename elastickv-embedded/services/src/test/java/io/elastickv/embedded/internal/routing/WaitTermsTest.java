@@ -20,6 +20,8 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ClientFixture.Sent;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.WaitTerms;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;

@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.node.AbstractNode;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeServices;
 import io.elastickv.embedded.internal.routing.KnownOwners;
-import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -39,10 +39,10 @@ class OneAssemblyTest {
                     "transaction..",
                     "watch..",
                     "node",
-                    "node.control..",
-                    "node.disposable..",
-                    "node.membership..",
-                    "node.placement..",
+                    "replicas.control..",
+                    "lifecycle.disposable..",
+                    "lifecycle.membership..",
+                    "lifecycle.placement..",
                     "placement.driver..")
             .map(name -> INTERNAL + "." + name)
             .toArray(String[]::new);

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.node.directory.HeldReplicas;
+import io.elastickv.embedded.internal.replicas.directory.HeldReplicas;
 import io.elastickv.embedded.internal.simulation.process.SimulatedProcess;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -13,7 +13,7 @@ import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.engine.ConsensusEngine;
 import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
 import io.elastickv.embedded.internal.node.NodeServices;
-import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.replicas.control.ControlClient;
 import io.elastickv.embedded.internal.routing.UpgradeDelay;
 import java.time.Duration;
 import java.util.List;

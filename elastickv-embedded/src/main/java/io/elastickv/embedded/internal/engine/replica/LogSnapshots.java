@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.engine.replica;
 
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
-import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.replicas.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.IOException;

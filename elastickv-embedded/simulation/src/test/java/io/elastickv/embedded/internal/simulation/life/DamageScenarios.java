@@ -5,7 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.node.shipping.stored.ShippedLog;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLog;
 import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;

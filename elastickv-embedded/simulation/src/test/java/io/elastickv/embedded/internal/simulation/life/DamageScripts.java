@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.elastickv.embedded.MeetingPlaceWait;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -4,8 +4,8 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.MeetingPlaceWait;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;

@@ -6,7 +6,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.MeetingPlaceWait;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import io.elastickv.embedded.internal.simulation.process.VirtualNetwork;

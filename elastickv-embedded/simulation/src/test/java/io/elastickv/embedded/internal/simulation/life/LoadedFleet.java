@@ -5,11 +5,11 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.SimulatedBuilder;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
-import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.plan.HandOverRule;
+import io.elastickv.embedded.internal.replicas.base.NodeConfig;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -5,8 +5,8 @@ import static io.elastickv.embedded.internal.simulation.life.Scripts.AFTER;
 import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.node.disposable.SavedStateReader;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.lifecycle.disposable.SavedStateReader;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.io.IOException;
 import java.io.UncheckedIOException;

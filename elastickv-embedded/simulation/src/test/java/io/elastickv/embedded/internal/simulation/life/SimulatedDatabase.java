@@ -5,7 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.embedded.MeetingPlace;
-import io.elastickv.embedded.internal.node.directory.CheckedText;
+import io.elastickv.embedded.internal.replicas.directory.CheckedText;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.MeetingPlaceWait;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.MeetingPlaceWait;
+import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.node.shipping.stored.LogLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,5 +1,0 @@
-/** Forms and joins clusters, and exchanges node status by gossip. Start reading at {@code ClusterEntry}. */
-@NullMarked
-package io.elastickv.embedded.internal.node.membership;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Creates, recovers, splits, runs and removes the replicas on a node. Start reading at {@code LocalReplicas}. */
-@NullMarked
-package io.elastickv.embedded.internal.node.replica;
-
-import org.jspecify.annotations.NullMarked;
