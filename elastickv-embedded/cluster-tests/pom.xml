@@ -33,12 +33,6 @@
             <artifactId>caffeine</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- RaftDiagnosticsIT runs the probe tool of JGroups. -->
-        <dependency>
-            <groupId>org.jgroups</groupId>
-            <artifactId>jgroups</artifactId>
-            <scope>test</scope>
-        </dependency>
         <dependency>
             <groupId>com.google.guava</groupId>
             <artifactId>guava-testlib</artifactId>
