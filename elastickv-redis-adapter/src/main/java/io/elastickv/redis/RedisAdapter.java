@@ -499,7 +499,7 @@ public final class RedisAdapter implements AutoCloseable {
          */
         public RedisAdapter start() {
             ServerConfig config = toConfig();
-            // The policy must apply to the first client's writes, because only marked keys are evicted.
+            // The policy should be known before the first client writes, because only marked keys are evicted.
             if (evictionPolicy != null) {
                 KeyEviction.of(node).configure(evictionPolicy);
             } else {

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ImportMode;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,13 +39,24 @@ class StoredEvictionPolicyIT {
     }
 
     @Test
-    void thePolicyOfConfigSetSurvivesFlushAllAndARestart() throws IOException {
-        assertThat(command(1, "FLUSHALL")).isEqualTo("+OK\r\n");
+    void thePolicyOfConfigSetSurvivesARestart() {
+        restartAll();
+
+        awaitPolicy("allkeys-lru");
+    }
+
+    @Test
+    void thePolicyOfANodeWithoutReplicasSurvivesAClear() {
+        try (ElastickvNode client = cluster.startClient("client")) {
+            client.awaitReady(PATIENCE);
+            KeyEviction.of(client).change(EvictionPolicy.parse("volatile-ttl")).join();
+            client.store().clear();
+        }
         awaitStoredSettings(1);
 
         restartAll();
 
-        awaitPolicy("allkeys-lru");
+        awaitPolicy("volatile-ttl");
     }
 
     @Test
@@ -71,11 +85,11 @@ class StoredEvictionPolicyIT {
     void anImportDoesNotBringThePolicy(@TempDir Path directory) {
         cluster.store(0).put(Bytes.utf8("key"), Bytes.utf8("value"));
         Path file = directory.resolve("backup");
-        cluster.node(0).admin().exportTo(file, PATIENCE);
+        cluster.node(0).backups().exportTo(file, PATIENCE);
         cluster.close();
         cluster = LocalCluster.builder().nodes(1).startAndAwaitReady();
 
-        cluster.node(0).admin().importFrom(file, ImportMode.INTO_EMPTY, PATIENCE);
+        cluster.node(0).backups().importFrom(file, ImportMode.INTO_EMPTY, PATIENCE);
 
         assertThat(cluster.store(0).size()).isEqualTo(1);
         assertThat(NodeInternals.of(cluster.node(0)).size(HiddenKeys.SETTING).join())

@@ -209,6 +209,9 @@ public final class RpcMethods {
     /** Asks whether a node is writing a checkpoint. Releases up to 0.5.0 have no handler, and count as not writing. */
     public static final int CHECKPOINT_TURN = 71;
 
+    /** Names the eviction policy that must be stored. Releases up to 0.5.0 have no handler. */
+    public static final int LASTING_POLICY = 72;
+
     /** Asks a node why it is in no cluster. The answer is a text. Releases up to 0.5.0 have no handler. */
     public static final int WHY_OUTSIDE = 92;
 

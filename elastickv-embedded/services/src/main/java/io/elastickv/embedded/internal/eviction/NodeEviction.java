@@ -74,7 +74,7 @@ public final class NodeEviction implements KeyEviction {
     /** Creates the service, registers its RPC handler, and lets the node's writes wait while eviction makes room. */
     public NodeEviction(Store store, ReachableNodes peers, LongSupplier wallMillis) {
         this.store = store;
-        this.stored = new StoredPolicy(store, this::adopt);
+        this.stored = new StoredPolicy(store, peers, this::adopt);
         this.peers = peers;
         this.wallMillis = wallMillis;
         this.shrinkingUntilNanos = store.nanoTime();
@@ -109,22 +109,23 @@ public final class NodeEviction implements KeyEviction {
     public CompletableFuture<@Nullable Void> change(EvictionPolicy policy) {
         CompletableFuture<?> supported =
                 policy == EvictionPolicy.NONE ? completedFuture(true) : store.whenActive(ClusterFeature.EVICTION);
-        // The first exchange finds the latest earlier choice, which a node with a faster clock may have made.
+        // First find the latest earlier choice, which a node with a faster clock may have made.
         return supported
-                .thenCompose(active -> exchange(List.of()))
-                .thenCompose(answers -> {
-                    Setting chosen = choose(policy);
-                    CompletableFuture<?> kept = stored.keep(chosen);
-                    return store.isActive(ClusterFeature.EVICTION)
-                            ? CompletableFuture.allOf(kept, exchange(List.of()))
-                            : completedFuture(null);
-                })
-                .<@Nullable Void>thenApply(answers -> null);
+                .thenCompose(active -> exchangeDuring(stored.recall()))
+                .thenCompose(known -> exchangeDuring(stored.keep(choose(policy))));
+    }
+
+    /** Before cluster version 4, there is no policy that would be worth waiting for. */
+    private CompletableFuture<@Nullable Void> exchangeDuring(CompletableFuture<?> storage) {
+        return (store.isActive(ClusterFeature.EVICTION)
+                        ? storage.thenCombine(exchange(List.of()), (one, other) -> true)
+                        : completedFuture(true))
+                .<@Nullable Void>thenApply(done -> null);
     }
 
     @Override
     public CompletableFuture<Boolean> recall() {
-        return stored.keep(Setting.DEFAULT);
+        return stored.recall();
     }
 
     private synchronized Setting choose(EvictionPolicy policy) {

@@ -11,11 +11,16 @@ import io.elastickv.embedded.internal.client.Reconciler;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.eviction.PeerMessage.Setting;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.transport.ReachableNodes;
+import io.elastickv.embedded.internal.transport.RpcMethod;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -32,7 +37,10 @@ final class StoredPolicy {
     /** Neither a start nor a command waits longer for the entry, because its shard may be unavailable. */
     private static final long WAIT_NANOS = 1_000_000_000L;
 
+    private static final RpcMethod<Boolean> NOTICE = RpcMethod.confirmed(RpcMethods.LASTING_POLICY, WAIT_NANOS);
+
     private final Store store;
+    private final ReachableNodes peers;
     private final UnaryOperator<Setting> offer;
     private final Reconciler reconciler;
 
@@ -40,21 +48,44 @@ final class StoredPolicy {
     private final AtomicReference<Setting> lasting = new AtomicReference<>(Setting.DEFAULT);
 
     /** @param offer tells the node a choice, and returns the latest choice that the node knows */
-    StoredPolicy(Store store, UnaryOperator<Setting> offer) {
+    StoredPolicy(Store store, ReachableNodes peers, UnaryOperator<Setting> offer) {
         this.store = store.evenIfFull();
+        this.peers = peers;
         this.offer = offer;
         this.reconciler = new Reconciler(store, "the stored eviction policy", this::reconcile);
+        peers.rpc.register(RpcMethods.LASTING_POLICY, (from, payload, responder) -> {
+            Setting heard = decode(payload);
+            lasting.accumulateAndGet(heard, Setting::latest);
+            offer.apply(heard);
+            responder.reply(new byte[0]);
+        });
     }
 
-    /** Stores a choice. The future also completes after a second, and the attempts then continue in the background. */
+    /** Adopts the stored choice. The future also completes after a second, and the attempts then continue. */
+    CompletableFuture<Boolean> recall() {
+        return briefly(reconciler.whenDone().thenCompose(read -> notifyPeers()));
+    }
+
+    /** Stores a choice. The future also completes after a second, and the attempts then continue. */
     CompletableFuture<Boolean> keep(Setting chosen) {
         lasting.accumulateAndGet(chosen, Setting::latest);
-        CompletableFuture<Boolean> done = reconciler.whenDone();
-        Runnable cancel = store.after(WAIT_NANOS, () -> done.complete(false));
-        return done.whenComplete((stored, failure) -> cancel.run());
+        return briefly(notifyPeers().thenCombine(reconciler.whenDone(), (notified, stored) -> stored));
     }
 
-    /** Repairs an entry that is outdated or was flushed. Reads this node's replica, which wakes no shard. */
+    /** Lets the replicas of the entry store the choice, in case this node stops or the entry is deleted. */
+    private CompletableFuture<Boolean> notifyPeers() {
+        Setting latest = lasting.get();
+        return latest.policy() == EvictionPolicy.NONE
+                ? completedFuture(true)
+                : NOTICE.callAll(peers.rpc, peers.others(), encode(latest)).thenApply(answers -> true);
+    }
+
+    private CompletableFuture<Boolean> briefly(CompletableFuture<Boolean> done) {
+        Runnable cancel = store.after(WAIT_NANOS, () -> done.complete(false));
+        return done.whenComplete((value, failure) -> cancel.run());
+    }
+
+    /** Repairs an entry that is outdated or was cleared. Reads this node's replica, which wakes no shard. */
     void check() {
         if (store.isActive(ClusterFeature.EVICTION) && store.shards().localReplica(KeySlot.of(KEY)) != null) {
             Futures.ignore(
@@ -83,19 +114,27 @@ final class StoredPolicy {
                     return stored.equals(wanted)
                             ? completedFuture(true)
                             : Reconciler.replace(
-                                    store, KEY, found, wanted.equals(Setting.DEFAULT) ? null : encode(wanted));
+                                    store,
+                                    KEY,
+                                    found,
+                                    wanted.equals(Setting.DEFAULT) ? null : UnsafeBytes.wrap(encode(wanted)));
                 });
     }
 
-    private static Bytes encode(Setting setting) {
-        return UnsafeBytes.wrap(ByteWriter.encode(out -> setting.writeTo(out.putByte(VERSION))));
+    private static byte[] encode(Setting setting) {
+        return ByteWriter.encode(out -> setting.writeTo(out.putByte(VERSION)));
+    }
+
+    private static Setting decode(ByteBuffer bytes) {
+        return ByteReader.decode("an eviction policy", bytes, in -> Setting.read(in.expectVersion(VERSION)));
     }
 
     private static Setting decode(Optional<VersionedValue> found) {
-        return found.map(entry -> ByteReader.decode(
-                        "the stored eviction policy",
-                        UnsafeBytes.array(entry.value()),
-                        in -> Setting.read(in.expectVersion(VERSION))))
-                .orElse(Setting.DEFAULT);
+        try {
+            return found.map(entry -> decode(ByteBuffer.wrap(UnsafeBytes.array(entry.value()))))
+                    .orElse(Setting.DEFAULT);
+        } catch (MalformedMessageException e) {
+            return Setting.DEFAULT; // A later release may know more policies. The next choice replaces its entry.
+        }
     }
 }

@@ -144,6 +144,7 @@ public final class Abandonment {
     /** Sends a notice to all connected nodes, and runs {@code then} when each has answered or timed out. */
     private void notifyPeers(List<String> clusters, Runnable then) {
         byte[] notice = new Notice(self, clusters).encode();
-        Futures.ignore(NOTICE.callAll(rpc, peers.others().stream(), notice).thenRun(then), "leaving a cluster");
+        Futures.consume(
+                NOTICE.callAll(rpc, peers.others().stream(), notice), answers -> then.run(), failure -> then.run());
     }
 }

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcMethod;
 import io.elastickv.embedded.internal.transport.RpcSender;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -26,8 +27,7 @@ import org.slf4j.LoggerFactory;
 final class Joining {
 
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
-    private static final RpcMethod<Answer> JOIN =
-            new RpcMethod<>(RpcMethods.JOIN, 5_000_000_000L, JoinProtocol::answer);
+    private static final RpcMethod<Answer> JOIN = new RpcMethod<>(RpcMethods.JOIN, 5_000_000_000L, Joining::decode);
 
     private final Supplier<Join> self;
     private final Environment environment;
@@ -93,6 +93,14 @@ final class Joining {
                 reply -> reply.answer()
                         .ifPresentOrElse(answer -> answered(address, answer), () -> again(reply.problem())));
         return true;
+    }
+
+    private static Answer decode(ByteBuffer bytes) {
+        Answer answer = JoinProtocol.answer(bytes);
+        if (answer.state() == Answer.State.DONE) {
+            ClusterLayout.ofText(answer.text()); // An unreadable layout must fail the decoding, which leads to a retry.
+        }
+        return answer;
     }
 
     private void answered(PeerAddress address, Answer answer) {
