@@ -14,9 +14,7 @@ import io.elastickv.embedded.internal.replicas.replica.LocalReplicas;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import java.util.Optional;
 
-/**
- * The components of a running node that the protocol for disposable instances uses.
- */
+/** The components of a running node that the protocol for disposable instances uses. */
 public record NodeAccess(
         NodeContext context,
         Membership membership,

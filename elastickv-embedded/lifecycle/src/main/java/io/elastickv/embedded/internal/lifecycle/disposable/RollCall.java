@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 
 /**
  * Finds out which instances are gone. A node in trouble opens a roll call in the record, and every instance that reads
- * the record answers there. An instance that has not answered after {@link RecoveryTimes#ROLL_CALL_NANOS} has not
- * read the record since the roll call was opened, so its {@link Fence} has closed. Used only by the polling thread.
+ * the record answers there. An instance that has not answered after {@link RecoveryTimes#ROLL_CALL_NANOS} has not read
+ * the record since the roll call was opened, so its {@link Fence} has closed. Used only by the polling thread.
  *
  * <p>An application that needs the cluster in order to start may crash before a roll call has ended. A young node
  * therefore notes in the record how long the roll call has lasted, and the next process continues from there.

@@ -26,8 +26,6 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     /** Polls end at multiples of this time, so that their answers and the next polls share network frames. */
     private static final long GRID_NANOS = WAIT_NANOS / 8;
 
-    private static final Runnable NOTHING = () -> {};
-
     private final EventLoop loop;
     private final ShardStateMachine machine;
     private final Query query;
@@ -67,9 +65,9 @@ final class LongPoll implements ShardEndpoint.QueryReply {
 
     private void await(Object subject, QueryResult nothingYet) {
         // An alarm cannot be cancelled. It must not keep the reply of a woken poll, which holds the changed values.
-        AtomicReference<Runnable> timeOut = new AtomicReference<>(NOTHING);
+        AtomicReference<Runnable> timeOut = new AtomicReference<>(() -> {});
         Runnable cancel = machine.system().waiters.add(subject, () -> {
-            timeOut.set(NOTHING);
+            timeOut.set(() -> {});
             loop.executeUnlessEnded(answerAgain);
         });
         timeOut.set(() -> {
@@ -77,7 +75,7 @@ final class LongPoll implements ShardEndpoint.QueryReply {
             reply.answered(nothingYet);
         });
         loop.tickAt(
-                now -> timeOut.getAndSet(NOTHING).run(),
+                now -> timeOut.getAndSet(() -> {}).run(),
                 Math.floorDiv(loop.nowNanos() + WAIT_NANOS, GRID_NANOS) * GRID_NANOS);
     }
 

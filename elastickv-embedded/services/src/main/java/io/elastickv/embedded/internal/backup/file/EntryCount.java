@@ -30,8 +30,8 @@ public final class EntryCount {
     /**
      * Returns whether an import needs the entry with the given key. The messages of topics are not restored, because
      * subscribers would receive the messages again. The marks of evictable keys are not restored, because a mark is
-     * valid only for the write that created the mark. The eviction policy is not restored, because an import
-     * must not make a cluster delete keys.
+     * valid only for the write that created the mark. The eviction policy is not restored, because an import must not
+     * make a cluster delete keys.
      */
     static boolean isRestored(byte[] key) {
         byte space = HiddenKeys.spaceOf(key);
