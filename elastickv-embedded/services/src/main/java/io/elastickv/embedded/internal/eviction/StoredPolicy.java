@@ -23,7 +23,6 @@ import io.elastickv.embedded.internal.transport.RpcMethod;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
 /**
@@ -45,7 +44,7 @@ final class StoredPolicy {
     private final Reconciler reconciler;
 
     /** The latest choice that is known to come from {@code CONFIG SET}. */
-    private final AtomicReference<Setting> lasting = new AtomicReference<>(Setting.DEFAULT);
+    private volatile Setting lasting = Setting.DEFAULT;
 
     /** @param offer tells the node a choice, and returns the latest choice that the node knows */
     StoredPolicy(Store store, ReachableNodes peers, UnaryOperator<Setting> offer) {
@@ -54,9 +53,7 @@ final class StoredPolicy {
         this.offer = offer;
         this.reconciler = new Reconciler(store, "the stored eviction policy", this::reconcile);
         peers.rpc.register(RpcMethods.LASTING_POLICY, (from, payload, responder) -> {
-            Setting heard = decode(payload);
-            lasting.accumulateAndGet(heard, Setting::latest);
-            offer.apply(heard);
+            wantedAfter(decode(payload));
             responder.reply(new byte[0]);
         });
     }
@@ -68,13 +65,13 @@ final class StoredPolicy {
 
     /** Stores a choice. The future also completes after a second, and the attempts then continue. */
     CompletableFuture<Boolean> keep(Setting chosen) {
-        lasting.accumulateAndGet(chosen, Setting::latest);
+        wantedAfter(chosen);
         return briefly(notifyPeers().thenCombine(reconciler.whenDone(), (notified, stored) -> stored));
     }
 
     /** Lets the replicas of the entry store the choice, in case this node stops or the entry is deleted. */
     private CompletableFuture<Boolean> notifyPeers() {
-        Setting latest = lasting.get();
+        Setting latest = lasting;
         return latest.policy() == EvictionPolicy.NONE
                 ? completedFuture(true)
                 : NOTICE.callAll(peers.rpc, peers.others(), encode(latest)).thenApply(answers -> true);
@@ -99,10 +96,11 @@ final class StoredPolicy {
         }
     }
 
-    /** Takes note of the stored choice, and returns the choice that should be stored. */
-    private Setting wantedAfter(Setting stored) {
-        Setting latest = lasting.accumulateAndGet(stored, Setting::latest);
-        return offer.apply(stored).equals(latest) && latest.policy() != EvictionPolicy.NONE ? latest : Setting.DEFAULT;
+    /** Takes note of a choice that comes from {@code CONFIG SET}, and returns the choice that should be stored. */
+    private synchronized Setting wantedAfter(Setting choice) {
+        Setting latest = lasting.latest(choice);
+        lasting = latest;
+        return offer.apply(choice).equals(latest) && latest.policy() != EvictionPolicy.NONE ? latest : Setting.DEFAULT;
     }
 
     private CompletableFuture<Boolean> reconcile() {
