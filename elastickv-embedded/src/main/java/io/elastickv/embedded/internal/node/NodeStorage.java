@@ -104,8 +104,7 @@ public final class NodeStorage implements AutoCloseable {
         this.memory = NodeStores.guard(config);
         this.splitOffs = new SplitOffs(router::learn);
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts, context.peers(), router::isActive);
-        this.reservations =
-                new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, environment::nanoTime);
+        this.reservations = new MemoryReservations(self, hosts, memory::room, channel.rpc(), environment::nanoTime);
         reservations.register(channel.rpc(), threads::control, memory::whenRoomIsKnown);
         this.logSource = new LogSource(context);
 

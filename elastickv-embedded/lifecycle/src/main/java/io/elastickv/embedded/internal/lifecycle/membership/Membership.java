@@ -129,10 +129,10 @@ public final class Membership implements Greeting.Members {
                 shards,
                 identities,
                 peers,
-                rpc::call,
+                rpc,
                 reservations == null ? ReplicaChanges.Admission.UNLIMITED : reservations,
                 config.consensus().electionTimeout().toNanos() / 2);
-        this.gone = new GoneShards(self, shard -> replicas != null && replicas.isGoneForGood(shard), rpc::call);
+        this.gone = new GoneShards(self, shard -> replicas != null && replicas.isGoneForGood(shard), rpc);
         this.survivors = new Survivors(self, shards, members, replicas);
         rpc.register(
                 RpcMethods.SURVIVING_REPLICAS,

@@ -53,7 +53,7 @@ public final class CheckpointService {
         this.environment = config.environment();
         this.pace = new DutyCycle(environment::nanoTime, environment::park);
         this.fetcher = new SnapshotFetcher(
-                rpc::call,
+                rpc,
                 threads::after,
                 environment::nanoTime,
                 environment.adapt(SnapshotMemory.class, SnapshotMemory.of(config)),

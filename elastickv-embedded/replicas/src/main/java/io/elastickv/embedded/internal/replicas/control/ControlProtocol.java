@@ -66,7 +66,7 @@ public final class ControlProtocol extends ControlClient {
         this.shards = context.hosts();
         this.owners = new OwnershipChanges(self, shards);
         SlotMoves.Sizes sizes = environment().adapt(SlotMoves.Sizes.class, SlotMoves.Sizes.DEFAULTS);
-        this.moves = new SlotMoves(owners, rpc::call, context.threads().readers(), sizes, context.version());
+        this.moves = new SlotMoves(owners, rpc, context.threads().readers(), sizes, context.version());
         answer(RpcMethods.REPLICATION_STATUS, this::onReplication);
         answer(RpcMethods.TRANSFER_LEADERSHIP, this::onTransfer);
         answer(RpcMethods.APPLIED_INDEX, this::onApplied);
