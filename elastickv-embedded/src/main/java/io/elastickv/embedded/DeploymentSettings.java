@@ -2,9 +2,9 @@ package io.elastickv.embedded;
 
 import io.elastickv.embedded.internal.common.WaitMode;
 import io.elastickv.embedded.internal.lifecycle.disposable.RecordLookups;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeEnvironment;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
 import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.shared.Placeholders;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 
 /**
  * A replication engine that replaces the built-in Raft implementation. Pass an engine to {@link Elastickv#replication}.

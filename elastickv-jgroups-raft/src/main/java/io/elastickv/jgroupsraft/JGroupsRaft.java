@@ -4,7 +4,7 @@ import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.ReplicationEngine;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.jgroupsraft.internal.channel.LibraryVersions;
 import io.elastickv.jgroupsraft.internal.node.EngineSettings;
 import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;

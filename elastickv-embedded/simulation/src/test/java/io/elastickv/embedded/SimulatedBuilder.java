@@ -1,6 +1,6 @@
 package io.elastickv.embedded;
 
-import io.elastickv.embedded.internal.replicas.base.NodeEnvironment;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 
 /** Gives the simulation access to the builder's settings for tests. */
 public final class SimulatedBuilder {

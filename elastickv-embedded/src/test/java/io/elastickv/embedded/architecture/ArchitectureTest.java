@@ -61,7 +61,7 @@ final class ArchitectureTest {
             "replicas.replica",
             "replicas.checkpoint",
             "replicas.directory",
-            "replicas.base",
+            "node.base",
             "backup",
             "meeting",
             "map",

@@ -3,11 +3,11 @@ package io.elastickv.embedded;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.CrashingCatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeEnvironment;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import java.util.function.LongSupplier;
 

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.engine;
 
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.embedded.internal.common.NodeAttributes;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
 import io.elastickv.embedded.internal.routing.UpgradeDelay;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.engine;
 
 import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.internal.node.base.Location;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.Location;
 import java.util.List;
 import java.util.Map;
 

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
-import io.elastickv.embedded.internal.replicas.base.Peers;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.MeetingStore;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.util.ArrayList;
 import java.util.List;
 

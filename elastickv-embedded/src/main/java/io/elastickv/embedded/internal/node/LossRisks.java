@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.replicas.base.Exposure;
-import io.elastickv.embedded.internal.replicas.base.Location;
+import io.elastickv.embedded.internal.node.base.Exposure;
+import io.elastickv.embedded.internal.node.base.Location;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

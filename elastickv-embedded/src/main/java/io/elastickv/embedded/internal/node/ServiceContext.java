@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.replicas.base.Callbacks;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Callbacks;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.replicas.replica.LocalShard;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.Rpc;

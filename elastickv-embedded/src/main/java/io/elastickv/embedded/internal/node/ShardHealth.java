@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
-import io.elastickv.embedded.internal.replicas.base.Peers;
 import io.elastickv.embedded.internal.replicas.replica.LocalShard;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeConfigs;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.embedded.internal.node.LossRisks.Group;
 import io.elastickv.embedded.internal.node.LossRisks.Help;
 import io.elastickv.embedded.internal.node.LossRisks.Voter;
-import io.elastickv.embedded.internal.replicas.base.Location;
+import io.elastickv.embedded.internal.node.base.Location;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.lifecycle.membership.JoinProtocol;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.Pace;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
-import io.elastickv.embedded.internal.replicas.base.Pace;
 import io.elastickv.embedded.internal.replicas.directory.Hello;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package io.elastickv.jgroupsraft.internal.channel;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.Handshakes;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.jgroupsraft.internal.channel.frame.Frame;

@@ -1,6 +1,6 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.elastickv.jgroupsraft.internal.node;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.engine.ConsensusEngine;
 import io.elastickv.embedded.internal.engine.EngineHost;
 import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.engine.ReplicatedState;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
 import io.elastickv.jgroupsraft.internal.protocol.SafeElection;

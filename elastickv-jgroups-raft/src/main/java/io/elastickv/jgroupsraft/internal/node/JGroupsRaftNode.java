@@ -1,7 +1,7 @@
 package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.internal.engine.host.SingleShardNode;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;

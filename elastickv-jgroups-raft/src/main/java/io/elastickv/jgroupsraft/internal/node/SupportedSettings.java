@@ -1,8 +1,8 @@
 package io.elastickv.jgroupsraft.internal.node;
 
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.elastickv.embedded.FreePorts;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.RpcFailure;

@@ -14,7 +14,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.elastickv.embedded.FreePorts;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.tls.SharedSecret;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;

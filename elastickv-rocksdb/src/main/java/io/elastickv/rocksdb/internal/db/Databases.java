@@ -2,7 +2,7 @@ package io.elastickv.rocksdb.internal.db;
 
 import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import io.elastickv.embedded.internal.storage.engine.StorageException;

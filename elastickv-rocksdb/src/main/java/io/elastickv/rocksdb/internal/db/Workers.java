@@ -1,6 +1,6 @@
 package io.elastickv.rocksdb.internal.db;
 
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

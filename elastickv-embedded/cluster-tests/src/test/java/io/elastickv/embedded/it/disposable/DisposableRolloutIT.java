@@ -9,7 +9,7 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.DisposableProcesses;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.ProcessMember;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.meeting.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -16,7 +16,7 @@ import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.TestSettings;
 import io.elastickv.embedded.TmpfsMounts;
-import io.elastickv.embedded.internal.replicas.base.CheckpointPolicy;
+import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.SteppedLoop;
@@ -15,7 +16,6 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.replicas.base.DutyCycle;
 import io.elastickv.embedded.internal.replicas.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.replicas.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.replicas.checkpoint.ShardCheckpoints;

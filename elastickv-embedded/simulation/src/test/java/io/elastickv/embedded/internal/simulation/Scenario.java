@@ -4,11 +4,11 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
+import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
-import io.elastickv.embedded.internal.replicas.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import java.util.ArrayList;
 import java.util.List;

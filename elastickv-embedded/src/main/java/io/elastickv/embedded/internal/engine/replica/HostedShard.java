@@ -6,7 +6,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.engine.ConsensusProtocol;
 import io.elastickv.embedded.internal.engine.ReplicatedState;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.replicas.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.replicas.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.replicas.checkpoint.Checkpointer;

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.engine.replica;
 
 import io.elastickv.embedded.internal.engine.ConsensusEngine;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
 import io.elastickv.embedded.internal.replicas.directory.NodeStores;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.Rpc;

@@ -9,10 +9,10 @@ import io.elastickv.embedded.internal.lifecycle.disposable.SurvivorReport.Reques
 import io.elastickv.embedded.internal.lifecycle.shipping.WaitRule;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.Position;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLog;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.raft.core.model.Pair;
-import io.elastickv.embedded.internal.replicas.base.Peers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.lifecycle.disposable;
 
 import io.elastickv.embedded.internal.lifecycle.shipping.WaitRule;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.lifecycle.disposable;
 
 import io.elastickv.embedded.internal.common.Environment;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 

@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.lifecycle.disposable.Effect.Plain;
 import io.elastickv.embedded.internal.lifecycle.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.lifecycle.disposable.LocalNode.Stage;
 import io.elastickv.embedded.internal.lifecycle.disposable.Silence.Length;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.backup.StreamedBackup;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LossMarker;
 import io.elastickv.embedded.internal.common.Environment;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shared.ClusterFeature;

@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.replicas.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.transport.NodeChannel;

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.lifecycle.disposable;
 
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -13,7 +14,6 @@ import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.lifecycle.membership;
 
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.replicas.control.Reach;
 import io.elastickv.embedded.internal.replicas.control.Survivors;
 import io.elastickv.embedded.internal.replicas.control.Survivors.Report;

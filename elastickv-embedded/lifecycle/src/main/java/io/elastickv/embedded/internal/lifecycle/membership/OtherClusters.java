@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.lifecycle.membership;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
 import io.elastickv.embedded.internal.replicas.directory.Hello;
 import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.transport.ChannelConfig;

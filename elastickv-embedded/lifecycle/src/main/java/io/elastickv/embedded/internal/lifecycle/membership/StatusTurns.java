@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.lifecycle.membership;
 
-import io.elastickv.embedded.internal.replicas.base.Peers;
+import io.elastickv.embedded.internal.node.base.Peers;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;

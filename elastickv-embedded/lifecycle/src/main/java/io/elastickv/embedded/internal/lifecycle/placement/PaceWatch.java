@@ -1,5 +1,8 @@
 package io.elastickv.embedded.internal.lifecycle.placement;
 
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.Pace;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -8,9 +11,6 @@ import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.LoopDelays;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
-import io.elastickv.embedded.internal.replicas.base.Pace;
-import io.elastickv.embedded.internal.replicas.base.Peers;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import io.elastickv.embedded.internal.shared.ClusterFeature;

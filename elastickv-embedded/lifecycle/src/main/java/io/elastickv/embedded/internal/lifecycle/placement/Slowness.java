@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.lifecycle.placement;
 
+import io.elastickv.embedded.internal.node.base.Pace;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
-import io.elastickv.embedded.internal.replicas.base.Pace;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

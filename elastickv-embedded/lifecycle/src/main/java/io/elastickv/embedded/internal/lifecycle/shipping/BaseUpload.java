@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.lifecycle.shipping.stored.Position;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.RestorePoint;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLogWriter;
 import io.elastickv.embedded.internal.meeting.VerifiedUpload;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.replicas.checkpoint.SnapshotStream;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.shared.MeetingStore;

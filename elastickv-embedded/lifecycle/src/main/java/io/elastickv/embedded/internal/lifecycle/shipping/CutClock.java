@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.lifecycle.shipping;
 
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLogWriter;
-import io.elastickv.embedded.internal.replicas.base.SteadyClock;
+import io.elastickv.embedded.internal.node.base.SteadyClock;
 import java.io.IOException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

@@ -15,6 +15,7 @@ import io.elastickv.embedded.internal.lifecycle.shipping.ShippingProtocol.Shippe
 import io.elastickv.embedded.internal.lifecycle.shipping.ShippingProtocol.Split;
 import io.elastickv.embedded.internal.lifecycle.shipping.ShippingProtocol.Survey;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogItems;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.raft.EntryId;
 import io.elastickv.embedded.internal.raft.ShippableLog;
 import io.elastickv.embedded.internal.raft.ShippingGate;
@@ -22,7 +23,6 @@ import io.elastickv.embedded.internal.raft.ShippingGate.Offer;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;

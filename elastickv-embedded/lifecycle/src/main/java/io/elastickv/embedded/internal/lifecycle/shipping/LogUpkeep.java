@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.lifecycle.shipping.stored.IoTasks;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogVerifier;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLogWriter;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.StreamSweep;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -9,8 +9,8 @@ import io.elastickv.embedded.internal.lifecycle.shipping.stored.DamagedLogExcept
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.IoTasks;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogVerifier;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.ShippedLog;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import java.io.IOException;

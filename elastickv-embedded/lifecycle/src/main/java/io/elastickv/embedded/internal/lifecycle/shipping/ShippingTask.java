@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.lifecycle.shipping;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.DamagedLogException;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.Retention;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import java.util.Objects;
 import java.util.Queue;

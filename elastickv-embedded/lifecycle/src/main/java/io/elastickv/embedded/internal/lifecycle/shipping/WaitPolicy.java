@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.lifecycle.shipping;
 
 import io.elastickv.embedded.internal.common.WaitMode;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.raft.MemberId;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
 import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.replicas.directory.WaitMark;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;

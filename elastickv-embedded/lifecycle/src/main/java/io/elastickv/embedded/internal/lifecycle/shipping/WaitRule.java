@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.lifecycle.shipping;
 
 import io.elastickv.embedded.internal.common.WaitMode;
+import io.elastickv.embedded.internal.node.base.Exposure;
+import io.elastickv.embedded.internal.node.base.Location;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.Exposure;
-import io.elastickv.embedded.internal.replicas.base.Location;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
-import io.elastickv.embedded.internal.replicas.base.Peers;
 import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.replicas.replica.ShardMembers;
 import io.elastickv.embedded.internal.shared.ClusterFeature;

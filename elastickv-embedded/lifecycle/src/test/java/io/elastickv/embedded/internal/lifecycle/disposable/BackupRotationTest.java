@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.lifecycle.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

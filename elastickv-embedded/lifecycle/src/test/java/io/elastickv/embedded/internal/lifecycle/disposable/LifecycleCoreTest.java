@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.lifecycle.disposable.LifecycleCore.State;
 import io.elastickv.embedded.internal.lifecycle.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.lifecycle.disposable.LocalNode.Peer;
 import io.elastickv.embedded.internal.lifecycle.disposable.LocalNode.Stage;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.lifecycle.disposable;
 
+import io.elastickv.embedded.internal.node.base.Location;
 import io.elastickv.embedded.internal.raft.MemberId;
-import io.elastickv.embedded.internal.replicas.base.Location;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.lifecycle.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.lifecycle.membership.LossWitnesses.Objection;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
 import io.elastickv.embedded.internal.replicas.control.Reach;
 import io.elastickv.embedded.internal.replicas.control.Survivors.Replica;
 import io.elastickv.embedded.internal.replicas.control.Survivors.Report;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.lifecycle.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.replicas.base.Pace;
+import io.elastickv.embedded.internal.node.base.Pace;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,11 +2,11 @@ package io.elastickv.embedded.internal.replicas.checkpoint;
 
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.replicas.base.DutyCycle;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
 import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shared.ClusterFeature;

@@ -2,12 +2,12 @@ package io.elastickv.embedded.internal.replicas.checkpoint;
 
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.base.Tasks;
+import io.elastickv.embedded.internal.node.base.TrackedExecutor;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.replicas.base.DutyCycle;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
-import io.elastickv.embedded.internal.replicas.base.TrackedExecutor;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
 import io.elastickv.embedded.internal.storage.DiskAccess;

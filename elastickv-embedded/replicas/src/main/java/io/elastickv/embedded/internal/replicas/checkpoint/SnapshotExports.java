@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.replicas.checkpoint;
 
-import io.elastickv.embedded.internal.replicas.base.Timer;
+import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.replicas.checkpoint;
 
+import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.FetchCallback;
-import io.elastickv.embedded.internal.replicas.base.Timer;
 import io.elastickv.embedded.internal.transport.RpcSender;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;

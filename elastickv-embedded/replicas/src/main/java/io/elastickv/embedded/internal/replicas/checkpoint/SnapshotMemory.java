@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.replicas.checkpoint;
 
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
 import io.elastickv.embedded.internal.replicas.directory.NodeStores;
 import java.io.IOException;
 import java.util.HashMap;

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.replicas.checkpoint;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.replicas.base.RateLimiter;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
-import io.elastickv.embedded.internal.replicas.base.Timer;
+import io.elastickv.embedded.internal.node.base.RateLimiter;
+import io.elastickv.embedded.internal.node.base.Tasks;
+import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory.Hold;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.transport.Responder;

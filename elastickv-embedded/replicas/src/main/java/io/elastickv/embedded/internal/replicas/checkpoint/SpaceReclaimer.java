@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.replicas.checkpoint;
 
+import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.replicas.base.CheckpointPolicy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.replicas.control;
 
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.replicas.base.Peers;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.replicas.replica.LocalGroups;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcMethod;

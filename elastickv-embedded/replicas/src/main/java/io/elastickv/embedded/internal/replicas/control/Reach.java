@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.replicas.control;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.replicas.base.Peers;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.replicas.directory.Identities;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.replicas.directory;
 
 import io.elastickv.embedded.internal.files.DiskActivity;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.replicas.directory;
 
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;

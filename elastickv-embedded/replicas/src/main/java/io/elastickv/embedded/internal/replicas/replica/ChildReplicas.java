@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.replicas.replica;
 
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
 import io.elastickv.embedded.internal.replicas.directory.SplitOrigin;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.replicas.replica;
 
+import io.elastickv.embedded.internal.node.base.Pace;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
-import io.elastickv.embedded.internal.replicas.base.Pace;
-import io.elastickv.embedded.internal.replicas.base.Peers;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
 import io.elastickv.embedded.internal.replicas.checkpoint.SnapshotSenders;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.replicas.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -8,7 +9,6 @@ import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
 import io.elastickv.embedded.internal.replicas.directory.HeldReplicas;
 import io.elastickv.embedded.internal.replicas.directory.ReplicaRecords;
 import io.elastickv.embedded.internal.replicas.directory.SplitOrigin;

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.replicas.replica;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.replicas.base.EventDispatcher;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeThreads;
-import io.elastickv.embedded.internal.replicas.base.Peers;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.NodeChannel;

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.replicas.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.replicas.base.Tasks;
 import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.replicas.replica;
 
-import io.elastickv.embedded.internal.replicas.base.Tasks;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.NativeHeap;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.replicas.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.replicas.base.Peers;
+import io.elastickv.embedded.internal.node.base.Peers;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.replicas.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
-import io.elastickv.embedded.internal.replicas.base.NodeConfigs;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import java.nio.file.Path;
 import java.util.ArrayList;

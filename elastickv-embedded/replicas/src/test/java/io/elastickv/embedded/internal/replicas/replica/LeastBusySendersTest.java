@@ -2,11 +2,11 @@ package io.elastickv.embedded.internal.replicas.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.Pace;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
-import io.elastickv.embedded.internal.replicas.base.NodeStatus;
-import io.elastickv.embedded.internal.replicas.base.Pace;
-import io.elastickv.embedded.internal.replicas.base.Peers;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.MeetingPlaceWait;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -11,7 +11,7 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.embedded.SimulatedBuilder;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.lifecycle.shipping.stored.LogLimits;
-import io.elastickv.embedded.internal.replicas.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;

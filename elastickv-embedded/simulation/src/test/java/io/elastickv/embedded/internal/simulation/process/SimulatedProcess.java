@@ -5,10 +5,10 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.memory.SimulatedMemory;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.replicas.base.NodeEnvironment;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
