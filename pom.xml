@@ -62,21 +62,23 @@
         <repository.url>https://elastickv.example/elastickv</repository.url>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-        <maven.compiler.release>17</maven.compiler.release>
+        <maven.compiler.release>25</maven.compiler.release>
         <maven.compiler.parameters>true</maven.compiler.parameters>
         <!-- To allow warnings during a quick experiment, pass -Dmaven.compiler.failOnWarning=false. -->
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
 
         <!-- Libraries -->
         <jgroups.version>5.5.9.Final</jgroups.version>
+        <!-- The engine works around defects of exactly this version, and refuses any other (LibraryVersions). -->
         <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
+        <!-- Version 2026.3 needs libraries that Maven Central does not have. -->
         <chronicle-map.version>2026.1</chronicle-map.version>
         <chronicle-core.version>2026.7</chronicle-core.version>
         <chronicle-bytes.version>2026.5</chronicle-bytes.version>
         <chronicle-wire.version>2026.7</chronicle-wire.version>
         <chronicle-posix.version>2026.3</chronicle-posix.version>
         <jnr-ffi.version>2.3.7</jnr-ffi.version>
-        <jnr-constants.version>0.10.4</jnr-constants.version>
+        <jnr-constants.version>0.11.4</jnr-constants.version>
         <rocksdb.version>11.14.0</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
         <!-- The sample on Spring Boot 3 runs on this version, and Spring Boot 3 uses Logback 1.5. -->
@@ -89,15 +91,14 @@
         <asm.version>9.11.1</asm.version>
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
-        <!-- JLine 4 is a new major version, and no test runs the interactive shell on a terminal. -->
-        <jline.version>3.30.17</jline.version>
+        <jline.version>4.7.1</jline.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.2.1</spring-boot-4.version>
         <!-- Spring Boot 3 selects Jackson 2.21, so the modules must not be compiled against a newer API. -->
         <jackson.version>2.21.10</jackson.version>
         <kryo.version>5.7.1</kryo.version>
         <protobuf.version>4.37.1</protobuf.version>
-        <aws-sdk.version>2.61.7</aws-sdk.version>
+        <aws-sdk.version>2.61.10</aws-sdk.version>
         <jcache.version>1.1.1</jcache.version>
         <junit4.version>4.13.2</junit4.version>
         <!-- The compliance tests of Bucket4j must be published for this version. -->
@@ -116,51 +117,53 @@
         <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
         <jackson-annotations.version>2.21</jackson-annotations.version>
         <jspecify.version>1.0.1</jspecify.version>
-        <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
 
         <!-- Test libraries. Lettuce 6 is the last major version that runs on Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
         <!-- The upgrade tests run the released nodes on the libraries with which they were released. -->
         <jgroups.released.version>5.5.7.Final</jgroups.released.version>
         <rocksdb.released.version>11.8.1</rocksdb.released.version>
-        <junit.version>5.14.5</junit.version>
-        <awaitility.version>4.3.0</awaitility.version>
+        <junit.version>6.1.3</junit.version>
+        <!-- The JUnit extension must also work with the JUnit 5 of Spring Boot 3. -->
+        <junit5.version>5.14.5</junit5.version>
+        <awaitility.version>4.4.1</awaitility.version>
         <assertj.version>3.27.7</assertj.version>
         <archunit.version>1.5.1</archunit.version>
         <lincheck.version>3.7</lincheck.version>
         <jimfs.version>1.3.2</jimfs.version>
         <guava-testlib.version>33.8.0-jre</guava-testlib.version>
         <reactive-streams.version>1.0.4</reactive-streams.version>
-        <h2.version>2.5.252</h2.version>
-        <hikaricp.version>5.1.0</hikaricp.version>
-        <tomcat-jdbc.version>10.1.62</tomcat-jdbc.version>
+        <h2.version>2.6.260</h2.version>
+        <hikaricp.version>7.1.0</hikaricp.version>
+        <tomcat-jdbc.version>11.0.30</tomcat-jdbc.version>
         <mariadb.version>4.0.0</mariadb.version>
         <postgresql.version>42.7.15</postgresql.version>
-        <jedis.version>7.5.3</jedis.version>
+        <jedis.version>8.0.2</jedis.version>
         <lettuce.version>6.8.2.RELEASE</lettuce.version>
 
         <!-- The systems that benchmarks/peers compares with Elastickv. -->
         <rheakv.version>1.3.15.bugfix</rheakv.version>
         <hazelcast.version>5.7.0</hazelcast.version>
 
-        <!-- Compile-time checks. Error Prone 2.42.0 is the last release that runs on JDK 17. -->
-        <errorprone.version>2.42.0</errorprone.version>
+        <!-- Compile-time checks. -->
+        <errorprone.version>2.54.0</errorprone.version>
         <nullaway.version>0.14.3</nullaway.version>
         <!-- ArrayRecordComponent is off, because keys and values are byte arrays with a documented owner, and the
-             records that hold them are never compared. -->
-        <errorprone.flags>-Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</errorprone.flags>
+             records that hold them are never compared. MixedMutabilityReturnType is off, because callers do not
+             change a returned collection, so List.of() may stand for an empty result. IfChainToSwitch is off, because
+             its suggestions throw an exception for a null that the chain accepts. RefactorSwitch is off, because it
+             objects to line breaks that the formatter requires. -->
+        <errorprone.flags>-Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF</errorprone.flags>
         <!-- The profile "checks" turns these checks on. -->
         <spotless.phase>none</spotless.phase>
         <japicmp.phase>none</japicmp.phase>
         <!-- The static checks of CI skip the shading, because they run no code. -->
         <shade.skip>false</shade.skip>
-        <surefire.version>3.5.6</surefire.version>
+        <surefire.version>3.7.0</surefire.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-        <!-- These flags suppress the JVM's warnings about Chronicle Map. Older JVMs refuse to start with them, so only
-             the profiles jdk-23-and-newer and newer-jdk use them. -->
-        <chronicle.newerJvmFlags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</chronicle.newerJvmFlags>
-        <chronicle.jvmFlags.extra/>
+        <!-- These flags suppress the JVM's warnings about Chronicle Map. -->
+        <chronicle.jvmFlags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</chronicle.jvmFlags>
         <!-- Releases up to 0.5.0 need these open packages for Chronicle Map. In a JVM that opens them, the default
              storage may still use all of the memory (ADR 0115), as the released demo did. -->
         <manifest.addOpens>java.base/java.lang.reflect java.base/java.lang</manifest.addOpens>
@@ -172,12 +175,9 @@
              that start the finished jars still verify the shaded classes. -->
         <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</it.jvmFlags>
         <unit.jvmFlags>${it.jvmFlags}</unit.jvmFlags>
-        <!-- This collector needs the least CPU time. The extended tests, the soak tests and the tests on a newer JDK
-             use the JVM's default. -->
+        <!-- This collector needs the least CPU time. The extended tests and the soak tests use the JVM's default. -->
         <test.collector>-XX:+UseParallelGC</test.collector>
         <test.pageFlags/>
-        <!-- Only the modules that depend on JDK internals repeat their unit tests on a newer JDK. -->
-        <newer.jdk.skip>true</newer.jdk.skip>
         <test.allSeeds>false</test.allSeeds>
         <test.groups/>
         <!-- docs/internals/tests.md describes the levels and tags of the tests. -->
@@ -442,7 +442,7 @@
             <dependency>
                 <groupId>com.google.errorprone</groupId>
                 <artifactId>error_prone_annotations</artifactId>
-                <version>${errorprone-annotations.version}</version>
+                <version>${errorprone.version}</version>
             </dependency>
 
             <dependency>
@@ -457,7 +457,7 @@
             </dependency>
             <dependency>
                 <groupId>com.tngtech.archunit</groupId>
-                <artifactId>archunit-junit5</artifactId>
+                <artifactId>archunit</artifactId>
                 <version>${archunit.version}</version>
             </dependency>
             <dependency>
@@ -518,7 +518,7 @@
         </dependency>
         <dependency>
             <groupId>com.tngtech.archunit</groupId>
-            <artifactId>archunit-junit5</artifactId>
+            <artifactId>archunit</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>
@@ -554,7 +554,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-site-plugin</artifactId>
-                    <version>3.21.0</version>
+                    <version>3.22.0</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
@@ -564,7 +564,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-enforcer-plugin</artifactId>
-                    <version>3.6.3</version>
+                    <version>3.8.0</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
@@ -590,7 +590,7 @@
                     <artifactId>maven-surefire-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${unit.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags} ${test.jvmFlags} ${test.collector} ${unit.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${test.forks}</forkCount>
@@ -609,7 +609,7 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${it.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags} ${test.jvmFlags} ${test.collector} ${it.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${it.forks}</forkCount>
@@ -660,7 +660,7 @@
                 <plugin>
                     <groupId>com.diffplug.spotless</groupId>
                     <artifactId>spotless-maven-plugin</artifactId>
-                    <version>3.11.0</version>
+                    <version>3.12.0</version>
                     <configuration>
                         <java>
                             <includes>
@@ -680,7 +680,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-source-plugin</artifactId>
-                    <version>3.4.0</version>
+                    <version>3.5.0</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
@@ -707,7 +707,7 @@
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
                     <artifactId>flatten-maven-plugin</artifactId>
-                    <version>1.7.3</version>
+                    <version>1.10.2</version>
                     <configuration>
                         <flattenMode>resolveCiFriendliesOnly</flattenMode>
                         <updatePomFile>true</updatePomFile>
@@ -727,7 +727,7 @@
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
                     <artifactId>build-helper-maven-plugin</artifactId>
-                    <version>3.6.1</version>
+                    <version>3.9.1</version>
                 </plugin>
             </plugins>
         </pluginManagement>
@@ -758,10 +758,10 @@
                         <configuration>
                             <rules>
                                 <requireMavenVersion>
-                                    <version>[3.8.7,)</version>
+                                    <version>[3.10,)</version>
                                 </requireMavenVersion>
                                 <requireJavaVersion>
-                                    <version>[17,)</version>
+                                    <version>[25,)</version>
                                 </requireJavaVersion>
                                 <dependencyConvergence/>
                                 <requireUpperBoundDeps/>
@@ -903,71 +903,15 @@
                 <test.pageFlags>-XX:+UseTransparentHugePages</test.pageFlags>
             </properties>
         </profile>
-        <!-- Only the warnings of JDK 17 fail the build. A newer javac has additional kinds of warnings. -->
+        <!-- A newer javac may have additional kinds of warnings, which must not fail the build. -->
         <profile>
-            <id>jdk-18-and-newer</id>
+            <id>jdk-26-and-newer</id>
             <activation>
-                <jdk>[18,)</jdk>
+                <jdk>[26,)</jdk>
             </activation>
             <properties>
                 <maven.compiler.failOnWarning>false</maven.compiler.failOnWarning>
             </properties>
-        </profile>
-
-        <profile>
-            <id>jdk-23-and-newer</id>
-            <activation>
-                <jdk>[23,)</jdk>
-            </activation>
-            <properties>
-                <chronicle.jvmFlags.extra>${chronicle.newerJvmFlags}</chronicle.jvmFlags.extra>
-            </properties>
-        </profile>
-
-        <!-- Repeats the unit tests on the JDK (23 or newer) at newer.jdk.home, in the modules that set newer.jdk.skip
-             to false. The script .ci/run looks for such a JDK. -->
-        <profile>
-            <id>newer-jdk</id>
-            <activation>
-                <property>
-                    <name>newer.jdk.home</name>
-                </property>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-surefire-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>test-on-newer-jdk</id>
-                                <phase>test</phase>
-                                <goals>
-                                    <goal>test</goal>
-                                </goals>
-                                <configuration>
-                                    <skip>${newer.jdk.skip}</skip>
-                                    <jvm>${newer.jdk.home}/bin/java</jvm>
-                                    <argLine>${chronicle.newerJvmFlags} ${test.jvmFlags} ${unit.jvmFlags}</argLine>
-                                    <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
-                                    <!-- Simulations are skipped. They run on one thread in virtual time, so a seed
-                                         behaves the same on every JDK. -->
-                                    <excludedGroups>${test.excludedGroups},simulation</excludedGroups>
-                                    <!-- Tests of code that uses no JDK internals are skipped too. ContainerIT runs
-                                         a whole cluster on each JDK. -->
-                                    <excludes>
-                                        <exclude>**/*$*</exclude>
-                                        <exclude>%regex[.*/embedded/architecture/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/(collection|command|shard|transport)/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/\w+/(control|disposable|replica)/.*]</exclude>
-                                        <exclude>**/ReadmeTest*</exclude>
-                                    </excludes>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
         </profile>
 
         <profile>

@@ -9,16 +9,11 @@ build_demo() {
 # an empty local repository, so that it resolves the same dependencies as a new user would. If a prerequisite is
 # missing, the test is skipped. The build fails only if the test runs and fails.
 run_jepsen() {
-    local home repository sudo=()
+    local repository sudo=()
     # Maven does not compile the nodes' application, so this step must not be skipped with the test.
     (cd jepsen && build_demo && ./build-node "$LOGS/jepsen-node.jar")
-    home=$(find_newer_jdk)
     if ! namespaces_work; then
         echo "jepsen: skipped, no network namespaces"
-        return
-    fi
-    if [[ -z $home ]]; then
-        echo "jepsen: skipped, no newer JDK"
         return
     fi
     if ! command -v lein >/dev/null || ! command -v gnuplot >/dev/null || ! command -v dot >/dev/null; then
@@ -34,7 +29,7 @@ run_jepsen() {
     (
         trap 'rm -rf "$repository"' EXIT
         cd jepsen
-        export JAVA_CMD=$home/bin/java
+        export JAVA_CMD=${JAVA_HOME:+$JAVA_HOME/bin/}java
         lein=(lein update-in : assoc :local-repo "\"$repository\"" --)
         if ! timeout 300 "${lein[@]}" deps >/dev/null 2>&1; then
             echo "jepsen: skipped, Clojars unreachable"

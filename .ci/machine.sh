@@ -45,38 +45,6 @@ install_seaweedfs() {
     PATH=$PATH:$prefix/bin
 }
 
-# Prints the major version of the JDK in directory $1, or nothing if the directory contains no JDK.
-jdk_major() {
-    [[ -x $1/bin/java && -f $1/release ]] || return 0
-    sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$1/release"
-}
-
-# Prints the home of the newest JDK whose version is at least 23, which the test flags require. Prints nothing if there
-# is no such JDK.
-find_newer_jdk() {
-    local best='' best_major=22 home major
-    for home in "${JAVA_HOME_25_X64:-}" /usr/lib/jvm/*; do
-        major=$(jdk_major "$home")
-        if [[ -n $major ]] && ((major > best_major)); then
-            best=$home
-            best_major=$major
-        fi
-    done
-    echo "$best"
-}
-
-# Prints a comma-separated list of JDK homes, with one JDK for each installed major version from 17 on, except version
-# $1.
-find_other_jdks() {
-    local home major
-    for home in "${JAVA_HOME_21_X64:-}" "${JAVA_HOME_25_X64:-}" /usr/lib/jvm/*; do
-        major=$(jdk_major "$home")
-        if [[ -n $major ]] && ((major >= 17 && major != $1)); then
-            echo "$major $home"
-        fi
-    done | sort -un | cut -d' ' -f2- | paste -sd,
-}
-
 # Succeeds if this process can create network namespaces and filter packets in them. Some sandboxes forbid this even for
 # root.
 namespaces_work() {

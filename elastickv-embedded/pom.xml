@@ -17,7 +17,6 @@
     <properties>
         <module.name>io.elastickv.embedded</module.name>
         <test.forks>2</test.forks>
-        <newer.jdk.skip>false</newer.jdk.skip>
     </properties>
 
     <dependencies>

@@ -15,10 +15,6 @@
     <name>Elastickv embedded: base</name>
     <description>Byte encoding, files and utilities that all layers and the adapters share.</description>
 
-    <properties>
-        <newer.jdk.skip>false</newer.jdk.skip>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.elastickv</groupId>

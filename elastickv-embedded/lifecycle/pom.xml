@@ -15,10 +15,6 @@
     <name>Elastickv embedded: lifecycle</name>
     <description>Forming, joining and leaving a cluster, the meeting places and the backup schedule.</description>
 
-    <properties>
-        <newer.jdk.skip>false</newer.jdk.skip>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.elastickv</groupId>

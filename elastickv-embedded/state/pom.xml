@@ -17,7 +17,6 @@
 
     <properties>
         <test.forks>2</test.forks>
-        <newer.jdk.skip>false</newer.jdk.skip>
     </properties>
 
     <dependencies>

@@ -17,7 +17,6 @@
     <properties>
         <module.name>io.elastickv.codecs</module.name>
         <jackson3.version>3.1.8</jackson3.version>
-        <newer.jdk.skip>false</newer.jdk.skip>
     </properties>
     <dependencies>
         <dependency>

@@ -17,6 +17,7 @@
     <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples.spring</module.name>
+        <junit.version>${junit5.version}</junit.version>
         <maven.deploy.skip>true</maven.deploy.skip>
         <!-- Spring Boot manages the dependency versions, as in a real application. -->
         <enforcer.skip>true</enforcer.skip>
@@ -153,7 +154,7 @@
                     </includes>
                 </configuration>
             </plugin>
-            <!-- From JDK 24 on, this manifest entry suppresses the warning about native code. -->
+            <!-- This manifest entry suppresses the warning about native code. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>

@@ -20,9 +20,8 @@
         <maven.deploy.skip>true</maven.deploy.skip>
         <!-- Spring Boot manages the dependency versions, as in a real application. -->
         <enforcer.skip>true</enforcer.skip>
-        <!-- Spring 7 needs newer versions of these libraries than the parent POM chooses. -->
-        <junit.version>6.1.3</junit.version>
-        <shedlock.version>7.2.1</shedlock.version>
+        <!-- Spring 7 needs a newer version of ShedLock than the parent POM chooses. -->
+        <shedlock.version>7.12.0</shedlock.version>
         <it.forks>2</it.forks>
     </properties>
     <dependencies>
@@ -141,7 +140,7 @@
     <build>
         <finalName>shop</finalName>
         <plugins>
-            <!-- From JDK 24 on, this manifest entry suppresses the warning about native code. -->
+            <!-- This manifest entry suppresses the warning about native code. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>

@@ -34,7 +34,7 @@ record SerializableCodec<T>(
         String failure = "Cannot store a " + value.getClass().getName() + ". ";
         try {
             Bytes bytes = new Bytes(ObjectStreams.write(value));
-            T unused = read(bytes, failure);
+            var _ = read(bytes, failure);
             return bytes;
         } catch (NotSerializableException e) {
             throw new IllegalArgumentException(

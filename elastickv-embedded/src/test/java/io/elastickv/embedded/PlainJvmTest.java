@@ -8,8 +8,6 @@ import io.elastickv.api.ElastickvNode;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -36,7 +34,6 @@ class PlainJvmTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_23, disabledReason = "older ones do not know the option")
     void needsNoUnsafe(@TempDir Path directory) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -76,7 +76,7 @@ class ReadmeTest {
             flags.add(matcher.group());
         }
         assertThat(flags).isNotEmpty();
-        return Runtime.version().feature() >= 23 ? flags : List.of();
+        return flags;
     }
 
     private Path compile(String source, String folder) throws IOException {

@@ -163,7 +163,7 @@ final class Storm {
             operation = CompletableFuture.failedFuture(e);
         }
         // Continue asynchronously, so that operations that complete immediately do not grow the stack.
-        CompletableFuture<?> unused = operation.whenCompleteAsync((result, failure) -> {
+        CompletableFuture<?> _ = operation.whenCompleteAsync((result, failure) -> {
             if (failure == null) {
                 latencies.incrementAndGet(step(System.nanoTime() - startNanos));
             } else {

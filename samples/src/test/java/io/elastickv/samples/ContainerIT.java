@@ -7,14 +7,12 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the demo in a JVM like those of common container images, which have no compiler and little direct memory. */
@@ -63,38 +61,26 @@ class ContainerIT {
         }
     }
 
-    /**
-     * CI passes the other installed JDKs in a system property. The test disables {@code sun.misc.Unsafe} on each JDK
-     * that supports doing so.
-     */
     @Test
-    @EnabledIfSystemProperty(named = "other.jdk.homes", matches = ".+")
-    void theDemoRunsOnOtherJdksAndWithoutUnsafe() throws Exception {
-        for (String home : System.getProperty("other.jdk.homes").split(",")) {
-            boolean denies = Integer.parseInt(Files.readString(Path.of(home, "release"))
-                            .replaceAll("(?s).*JAVA_VERSION=\"(\\d+).*", "$1"))
-                    >= 23;
-            int port = FreePorts.row(3);
-            int redis = FreePorts.row(3);
-            String secret = "--secret=0123456789abcdef";
-            try (JarProcess demo = JarProcess.demoOn(
-                    Path.of(home),
-                    denies ? List.of("--sun-misc-unsafe-memory-access=deny") : List.of(),
-                    directory,
-                    secret,
-                    "--port=" + port,
-                    "--redis-port=" + redis)) {
-                demo.awaitReady();
-                assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
-                assertThat(RespConnection.once(redis + 1, "GET", "key")).isEqualTo("value");
-                assertThat(demo.err()).contains(denies ? "denies access to sun.misc.Unsafe" : "values off heap");
-                // The client runs on the test's JDK and the demo runs on the other JDK. A successful connection proves
-                // that both JDKs derive the same key from the secret.
-                try (JarProcess client = JarProcess.client(
-                        directory, "", secret, "--seeds=127.0.0.1:" + port, "--timeout=30s", "upgrade", "hold")) {
-                    assertThat(client.awaitExit()).as(client.err()).isZero();
-                    assertThat(client.out()).contains(", held");
-                }
+    void theDemoRunsWithoutUnsafe() throws Exception {
+        int port = FreePorts.row(3);
+        int redis = FreePorts.row(3);
+        String secret = "--secret=0123456789abcdef";
+        try (JarProcess demo = JarProcess.demoOn(
+                Path.of(System.getProperty("java.home")),
+                List.of("--sun-misc-unsafe-memory-access=deny"),
+                directory,
+                secret,
+                "--port=" + port,
+                "--redis-port=" + redis)) {
+            demo.awaitReady();
+            assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
+            assertThat(RespConnection.once(redis + 1, "GET", "key")).isEqualTo("value");
+            assertThat(demo.err()).contains("denies access to sun.misc.Unsafe");
+            try (JarProcess client = JarProcess.client(
+                    directory, "", secret, "--seeds=127.0.0.1:" + port, "--timeout=30s", "upgrade", "hold")) {
+                assertThat(client.awaitExit()).as(client.err()).isZero();
+                assertThat(client.out()).contains(", held");
             }
         }
     }

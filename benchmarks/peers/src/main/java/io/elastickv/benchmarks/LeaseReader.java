@@ -60,7 +60,7 @@ final class LeaseReader {
         boolean local = false;
         for (int i = 0; i < READS_PER_PASS; i++) {
             long startNanos = System.nanoTime();
-            var unused = node.store().get(key);
+            var _ = node.store().get(key);
             local |= System.nanoTime() - startNanos < roundTripNanos;
         }
         return local;

@@ -148,7 +148,7 @@ public final class OverloadCommand implements Callable<Integer> {
                 TimeUnit.MILLISECONDS.sleep(1);
                 continue;
             }
-            CompletableFuture<?> unused = calls.apply(started++).whenComplete((result, failure) -> {
+            CompletableFuture<?> _ = calls.apply(started++).whenComplete((result, failure) -> {
                 succeeded.add(failure == null ? 1 : 0);
                 ended.release();
             });

@@ -56,7 +56,7 @@ public final class ThreadLoad implements Load {
     /** Waits until every thread has completed a call. The wait is bounded, because threads may starve. */
     @Override
     public void awaitSteady() throws InterruptedException {
-        boolean unused = firstCalls.await(MAX_RAMP_UP_SECONDS, TimeUnit.SECONDS);
+        var _ = firstCalls.await(MAX_RAMP_UP_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override

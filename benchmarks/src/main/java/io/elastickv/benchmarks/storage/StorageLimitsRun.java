@@ -6,6 +6,7 @@ import static io.elastickv.benchmarks.measure.ProcessUsage.secondsSince;
 import static io.elastickv.benchmarks.storage.SampledCosts.RANGE_KEYS;
 import static io.elastickv.benchmarks.storage.SampledCosts.VALUE_BYTES;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
@@ -183,6 +184,7 @@ public final class StorageLimitsRun {
         return (int) ((long) amount * percent / 100);
     }
 
+    @FormatMethod
     private void record(double figure, String description, Object... arguments) {
         figures.put(String.format(Locale.ROOT, description, arguments), figure);
     }

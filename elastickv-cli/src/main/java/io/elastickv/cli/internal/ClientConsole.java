@@ -49,6 +49,7 @@ final class ClientConsole {
     /**
      * Runs commands until the input ends or the user enters {@code exit}. Returns the exit code of the last command.
      */
+    @SuppressWarnings("ReferenceEquality")
     int run(InputStream in) {
         session.output().keepFormat();
         try (Terminal terminal = in == System.in ? terminal() : null) {

@@ -40,7 +40,7 @@ final class DrainCommand extends WaitingCommand {
         report(cluster, progress);
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try {
-            Future<?> unused =
+            Future<?> _ =
                     timer.scheduleWithFixedDelay(() -> report(cluster, progress), 500, 500, TimeUnit.MILLISECONDS);
             admin.drainNode(node, maxWait());
         } finally {

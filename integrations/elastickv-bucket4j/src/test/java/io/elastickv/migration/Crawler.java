@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** One worker of a web crawler. The workers register themselves, and their leader plans the work periodically. */
-public class Crawler implements AutoCloseable {
+public final class Crawler implements AutoCloseable {
     private static final String WORKERS = "/crawler/workers";
     private static final String SITES = "/crawler/sites";
 

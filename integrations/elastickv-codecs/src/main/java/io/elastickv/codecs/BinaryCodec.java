@@ -29,7 +29,7 @@ final class BinaryCodec<T> implements Codec<T> {
         byte[] bytes = writer.apply(value);
         Bytes encoded = Bytes.copyOf(bytes);
         try {
-            T unused = reader.apply(bytes);
+            var _ = reader.apply(bytes);
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
                     "Cannot store this " + typeName + " because it could not be read back. See the cause for details.",

@@ -39,23 +39,22 @@ final class Jackson2Formats {
     }
 
     /** Parses the result of {@link Locale#toString}, such as {@code zh_TW_#Hant}, or a language tag. */
-    @SuppressWarnings("deprecation") // Java 17 has no replacement for the constructor.
     private static Locale parseLocale(String text) {
         if (!text.contains("_")) {
-            return text.contains("-") ? Locale.forLanguageTag(text) : new Locale(text);
+            return text.contains("-") ? Locale.forLanguageTag(text) : Locale.of(text);
         }
         String[] halves = text.split("_#", 2);
         List<String> base = Stream.concat(Stream.of(halves[0].split("_", 3)), Stream.of("", ""))
                 .toList();
         if (halves.length == 1) {
-            return new Locale(base.get(0), base.get(1), base.get(2));
+            return Locale.of(base.get(0), base.get(1), base.get(2));
         }
         String suffix = halves[1];
         String script = suffix.matches("[A-Za-z]{4}([_-].*)?") ? suffix.substring(0, 4) : "";
         String extensions = suffix.substring(script.length()).replaceFirst("^[_-]", "");
         if (script.isEmpty() && base.get(2).length() == 2) {
             // The constructor adds the extension of the two special locales ja_JP_JP and th_TH_TH.
-            return new Locale(base.get(0), base.get(1), base.get(2));
+            return Locale.of(base.get(0), base.get(1), base.get(2));
         }
         String language = base.get(0).isEmpty() ? "und" : base.get(0);
         return Locale.forLanguageTag(Stream.of(language, script, base.get(1), base.get(2), extensions)

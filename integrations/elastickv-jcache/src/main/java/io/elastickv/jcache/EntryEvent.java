@@ -5,7 +5,12 @@ import javax.cache.event.CacheEntryEvent;
 import javax.cache.event.EventType;
 import org.jspecify.annotations.Nullable;
 
-/** The event that a cache entry listener receives. */
+/**
+ * The event that a cache entry listener receives.
+ *
+ * @param <K> the type of the key
+ * @param <V> the type of the value
+ */
 final class EntryEvent<K, V> extends CacheEntryEvent<K, V> {
     private static final long serialVersionUID = 1L;
 

@@ -51,7 +51,7 @@ final class CallFuture<T> extends TracedFuture<T> {
     }
 
     private void follow() {
-        CompletableFuture<T> unused = source.whenComplete((value, failure) -> {
+        CompletableFuture<T> _ = source.whenComplete((value, failure) -> {
             try {
                 beforeStages.accept(failure);
                 // Completing within the trace also reaches the stages of ordinary futures, such as that of allOf.
@@ -96,8 +96,7 @@ final class CallFuture<T> extends TracedFuture<T> {
 
     @Override
     public CompletableFuture<T> completeAsync(Supplier<? extends T> supplier, Executor executor) {
-        CompletableFuture<T> unused =
-                handsOver ? source.completeAsync(supplier, executor) : super.completeAsync(supplier, executor);
+        var _ = handsOver ? source.completeAsync(supplier, executor) : super.completeAsync(supplier, executor);
         return this;
     }
 }

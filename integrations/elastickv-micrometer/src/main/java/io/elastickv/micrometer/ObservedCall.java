@@ -210,7 +210,7 @@ final class ObservedCall {
         CompletableFuture<?>[] futures = futuresByMember.values().stream()
                 .map(future -> (CompletableFuture<?>) future)
                 .toArray(CompletableFuture<?>[]::new);
-        CompletableFuture<?> unused = endWith(CompletableFuture.allOf(futures));
+        var _ = endWith(CompletableFuture.allOf(futures));
         Map<Object, CompletableFuture<?>> traced = new LinkedHashMap<>();
         futuresByMember.forEach(
                 (member, future) -> traced.put(member, CallFuture.of(caller, (CompletableFuture<?>) future)));

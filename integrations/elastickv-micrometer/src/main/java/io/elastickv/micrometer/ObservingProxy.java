@@ -322,6 +322,7 @@ record ObservingProxy(
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Transaction reportingMaps(Transaction transaction, ObservedCall call) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.getName().equals("equals")) {

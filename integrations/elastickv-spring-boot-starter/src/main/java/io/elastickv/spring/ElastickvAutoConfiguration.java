@@ -55,6 +55,9 @@ import org.springframework.core.env.Environment;
 @Import({Boot3Health.class, Boot4Health.class, ElastickvEndpoint.class, ElastickvStatusEndpoint.class})
 public final class ElastickvAutoConfiguration {
 
+    /** Creates the configuration. Spring calls this constructor. */
+    public ElastickvAutoConfiguration() {}
+
     /** The method is static because Spring needs this bean before it binds any properties. */
     @Bean
     static ConfigurationPropertiesBindHandlerAdvisor elastickvServiceLinkFilter(ConfigurableEnvironment environment) {

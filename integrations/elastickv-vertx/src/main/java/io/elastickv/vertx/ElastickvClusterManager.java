@@ -243,7 +243,7 @@ public final class ElastickvClusterManager implements ClusterManager {
         var request = node.coordination().mutex(PREFIX + name).tryAcquireAsync(1, Duration.ofMillis(timeoutMillis));
         locks.add(request);
         Lock lock = () -> {
-            var unused = release(request);
+            var _ = release(request);
         };
         if (!isActive()) {
             lock.release();

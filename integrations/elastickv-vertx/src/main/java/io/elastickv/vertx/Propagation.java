@@ -129,7 +129,7 @@ final class Propagation {
                 .filter(other -> !other.equals(id))
                 .map(other -> ask(other, request, deadlineNanos))
                 .toArray(CompletableFuture<?>[]::new);
-        var unused = CompletableFuture.allOf(answers)
+        var _ = CompletableFuture.allOf(answers)
                 .whenCompleteAsync(
                         (done, failure) -> {
                             sending = false;

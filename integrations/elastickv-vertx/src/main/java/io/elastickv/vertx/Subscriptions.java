@@ -72,7 +72,7 @@ final class Subscriptions {
                             "Vert.x has lost its cluster, because its node has stopped.",
                             nodeStopped);
                     close();
-                    var unused = entries.close();
+                    var _ = entries.close();
                 });
     }
 

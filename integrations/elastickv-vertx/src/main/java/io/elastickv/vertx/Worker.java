@@ -34,7 +34,7 @@ final class Worker implements Executor {
 
     /** Runs a task after the pause that precedes a retry. */
     void later(Runnable task) {
-        var unused = executor.schedule(() -> guarded(task), 500, TimeUnit.MILLISECONDS);
+        var _ = executor.schedule(() -> guarded(task), 500, TimeUnit.MILLISECONDS);
     }
 
     /** Starts an asynchronous operation on this worker. */
@@ -44,7 +44,7 @@ final class Worker implements Executor {
 
     /** Handles the outcome of a future on this worker. */
     <T> void after(CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
-        var unused = future.whenComplete((value, thrown) ->
+        var _ = future.whenComplete((value, thrown) ->
                 execute(thrown == null ? () -> success.accept(value) : () -> failure.accept(cause(thrown))));
     }
 

@@ -66,6 +66,7 @@ public final class Endpoint {
             throw new IllegalArgumentException(option + "-tls needs a URL that starts with rediss://");
         }
         DefaultJedisClientConfig.Builder config = DefaultJedisClientConfig.builder()
+                .serverDefaultProtocol() // The replies must be those of RESP2.
                 .timeoutMillis((int) Math.min(timeout.toMillis(), Integer.MAX_VALUE))
                 .clientSetInfoConfig(ClientSetInfoConfig.DISABLED);
         // URI.getHost() is null for a name with an underscore, which is common for containers.

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Connection;
+import redis.clients.jedis.PushConsumerChain;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.RedisInputStream;
@@ -215,8 +216,8 @@ final class Link implements AutoCloseable {
         }
 
         @Override
-        protected Object protocolRead(RedisInputStream in) {
-            return reader == null ? super.protocolRead(in) : reader.apply(in);
+        protected Object protocolRead(RedisInputStream in, PushConsumerChain pushes) {
+            return reader == null ? super.protocolRead(in, pushes) : reader.apply(in);
         }
     }
 }

@@ -85,7 +85,7 @@ public final class RedisCopy {
             Scan scan = new Scan(scanner);
             CompletionService<Void> workers = new ExecutorCompletionService<>(threads);
             for (int i = 0; i < options.threads; i++) {
-                Future<Void> unused = workers.submit(() -> copyKeys(database, scan), null);
+                Future<Void> _ = workers.submit(() -> copyKeys(database, scan), null);
             }
             for (int running = options.threads; running > 0; ) {
                 Future<Void> ended = workers.poll(1, TimeUnit.SECONDS);

@@ -70,6 +70,7 @@ public abstract class AbstractNode
     private final Logger log;
     private final IdBlocks ids;
 
+    @SuppressWarnings("this-escape") // Only a node that has been constructed completely calls isIdle.
     protected AbstractNode(NodeConfig config, Logger log) {
         this.config = config;
         this.log = log;

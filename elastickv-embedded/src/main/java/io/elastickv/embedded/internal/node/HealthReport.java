@@ -44,7 +44,7 @@ final class HealthReport {
                 ShardOutage outage = health.outageOf(route, leader);
                 shards.add(info(table, route, leader, outage));
                 if (outage != null) {
-                    outages.computeIfAbsent(outage, unused -> new TreeSet<>()).add(route.id());
+                    outages.computeIfAbsent(outage, _ -> new TreeSet<>()).add(route.id());
                 }
             }
         }

@@ -230,7 +230,7 @@ public final class ChannelRpc implements BatchingRpc {
             return;
         }
         try {
-            Future<?> unused = executor.schedule(this::checkTimeouts, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            Future<?> _ = executor.schedule(this::checkTimeouts, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             timeoutCheckScheduled.set(false);
             failUnanswered(localCalls.removeIf(call -> true));

@@ -194,6 +194,7 @@ final class PeerTcp extends BasicTCP {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void send(Address to, byte[] data, int offset, int length) {
         LinkFilter filter = network.linkFilter();
         if (running
@@ -205,6 +206,7 @@ final class PeerTcp extends BasicTCP {
     }
 
     /** Passes a received message up the stack. The bytes are valid only during this call. */
+    @SuppressWarnings("ReferenceEquality")
     void received(IpAddress from, byte[] data, int length) {
         LinkFilter filter = network.linkFilter();
         if (filter == LinkFilter.OPEN || filter.allows(peerAddress(from), filteredSelf)) {

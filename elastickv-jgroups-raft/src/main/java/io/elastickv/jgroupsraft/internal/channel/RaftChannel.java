@@ -73,6 +73,7 @@ public final class RaftChannel implements AutoCloseable {
         links.deliverRpcsTo(rpc);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static void refuseSettingsOfDefaultStack(NodeConfig.Network network, String option) {
         if (network.tls() != null) {
             throw new IllegalArgumentException("tls(...) and sharedSecret(...) apply only to the default stack, but"

@@ -192,7 +192,7 @@ final class SeedDiscovery extends Discovery {
                 && seeds.stream().allMatch(seed -> heard.contains(seed) || unreachable.test(seed))) {
             responses.done();
         } else if (!responses.isDone()) {
-            Future<?> unused =
+            Future<?> _ =
                     timer.schedule(() -> endWhenAllHaveAnswered(responses), CHECK_MILLIS, TimeUnit.MILLISECONDS, false);
         }
     }

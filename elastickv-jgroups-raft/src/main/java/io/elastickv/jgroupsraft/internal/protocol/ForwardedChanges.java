@@ -26,7 +26,7 @@ final class ForwardedChanges {
         try {
             CompletableFuture<byte[]> answer =
                     type == InternalCommand.Type.addServer ? redirect.addServer(name) : redirect.removeServer(name);
-            CompletableFuture<?> unused = answer.whenComplete((ignored, error) -> {
+            CompletableFuture<?> _ = answer.whenComplete((ignored, error) -> {
                 if (error == null) {
                     result.complete(new byte[0]);
                 } else {

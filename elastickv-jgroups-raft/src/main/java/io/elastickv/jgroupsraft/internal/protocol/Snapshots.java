@@ -53,7 +53,7 @@ final class Snapshots {
         }
         installing = true;
         node.delivery.pause();
-        CompletableFuture<?> unused = node.state
+        CompletableFuture<?> _ = node.state
                 .installSnapshot(source, minIndex)
                 .whenComplete((point, error) -> node.raft.execute(() -> installed(source, point, error)));
     }
@@ -91,7 +91,7 @@ final class Snapshots {
 
     /** Lets the state write a checkpoint, and then compacts the log. */
     void checkpoint(CompletableFuture<Void> result) {
-        CompletableFuture<?> unused = node.state.checkpoint().whenComplete((index, error) -> {
+        CompletableFuture<?> _ = node.state.checkpoint().whenComplete((index, error) -> {
             if (error != null) {
                 result.completeExceptionally(error);
             } else {
@@ -137,7 +137,7 @@ final class Snapshots {
                 && log.sizeInBytes() - sizeAfterCheckpoint >= node.raft.maxLogSize()) {
             checkpointingForSize = true;
             CompletableFuture<Void> done = new CompletableFuture<>();
-            CompletableFuture<?> unused = done.whenComplete((ignored, error) -> node.raft.execute(() -> {
+            CompletableFuture<?> _ = done.whenComplete((ignored, error) -> node.raft.execute(() -> {
                 checkpointingForSize = false;
                 sizeAfterCheckpoint = log.sizeInBytes();
             }));

@@ -27,6 +27,7 @@ final class JsonEncoder {
         return out.finish();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void value(Object value, int depth) {
         if (value == null || value == Values.JSON_NULL) {
             out.append("null");

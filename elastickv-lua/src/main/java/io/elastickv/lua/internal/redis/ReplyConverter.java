@@ -62,34 +62,27 @@ final class ReplyConverter {
 
     Object toLua(Reply reply) {
         meter.step();
-        if (reply instanceof Reply.Bulk bulk) {
-            return text(meter, bulk.bytes());
-        } else if (reply instanceof Reply.Int integer) {
-            return (double) integer.value();
-        } else if (reply instanceof Reply.Simple status) {
-            return tagged(meter, "ok", status.line());
-        } else if (reply instanceof Reply.Failure failure) {
-            Table error = errorTable(meter, failure.line());
-            error.put(meter, "ignore_error_stats_update", true);
-            return error;
-        } else if (reply instanceof Reply.Array array) {
-            return list(array.items());
-        } else if (reply instanceof Reply.Null) {
-            return resp3 ? null : Boolean.FALSE;
-        } else if (reply instanceof Reply.Real real) {
-            return resp3 ? tagged(meter, "double", real.value()) : realAsText(real.value());
-        } else if (reply instanceof Reply.Bool flag) {
-            return resp3 ? (Object) flag.value() : (Object) (flag.value() ? 1.0 : 0.0);
-        } else if (reply instanceof Reply.BigNumber big) {
-            return resp3 ? tagged(meter, "big_number", big.digits()) : big.digits();
-        } else if (reply instanceof Reply.Verbatim verbatim) {
-            return resp3 ? verbatim(text(meter, verbatim.bytes())) : text(meter, verbatim.bytes());
-        } else if (reply instanceof Reply.Group set) {
-            return resp3 ? tagged(meter, "set", entries(set.items(), 1)) : list(set.items());
-        } else if (reply instanceof Reply.Dictionary map) {
-            return resp3 ? tagged(meter, "map", entries(map.keysAndValues(), 2)) : list(map.keysAndValues());
-        }
-        throw new IllegalArgumentException("a script cannot receive a reply of " + reply.getClass());
+        return switch (reply) {
+            case Reply.Bulk bulk -> text(meter, bulk.bytes());
+            case Reply.Int integer -> (double) integer.value();
+            case Reply.Simple status -> tagged(meter, "ok", status.line());
+            case Reply.Failure failure -> {
+                Table error = errorTable(meter, failure.line());
+                error.put(meter, "ignore_error_stats_update", true);
+                yield error;
+            }
+            case Reply.Array array -> list(array.items());
+            case Reply.Null _ -> resp3 ? null : Boolean.FALSE;
+            case Reply.Real real -> resp3 ? tagged(meter, "double", real.value()) : realAsText(real.value());
+            case Reply.Bool flag -> resp3 ? (Object) flag.value() : (Object) (flag.value() ? 1.0 : 0.0);
+            case Reply.BigNumber big -> resp3 ? tagged(meter, "big_number", big.digits()) : big.digits();
+            case Reply.Verbatim verbatim ->
+                resp3 ? verbatim(text(meter, verbatim.bytes())) : text(meter, verbatim.bytes());
+            case Reply.Group set -> resp3 ? tagged(meter, "set", entries(set.items(), 1)) : list(set.items());
+            case Reply.Dictionary map ->
+                resp3 ? tagged(meter, "map", entries(map.keysAndValues(), 2)) : list(map.keysAndValues());
+            default -> throw new IllegalArgumentException("a script cannot receive a reply of " + reply.getClass());
+        };
     }
 
     private String realAsText(double value) {
@@ -123,16 +116,14 @@ final class ReplyConverter {
     Reply toReply(Object value, int depth) {
         meter.step();
         meter.allocate(REPLY_BYTES);
-        if (value instanceof String text) {
-            return Reply.bulk(bytes(text));
-        } else if (value instanceof Double number) {
-            return Reply.integer(Numbers.toLong(number));
-        } else if (value instanceof Boolean flag) {
-            return resp3 ? new Reply.Bool(flag) : flag ? Replies.ONE : Replies.NULL;
-        } else if (value instanceof Table table) {
-            return depth < MAX_DEPTH ? tableToReply(table, depth + 1) : Reply.error("ERR reached lua stack limit");
-        }
-        return Replies.NULL;
+        return switch (value) {
+            case String text -> Reply.bulk(bytes(text));
+            case Double number -> Reply.integer(Numbers.toLong(number));
+            case Boolean flag -> resp3 ? new Reply.Bool(flag) : flag ? Replies.ONE : Replies.NULL;
+            case Table table ->
+                depth < MAX_DEPTH ? tableToReply(table, depth + 1) : Reply.error("ERR reached lua stack limit");
+            case null, default -> Replies.NULL;
+        };
     }
 
     private byte[] bytes(String text) {

@@ -34,20 +34,15 @@ public final class Values {
 
     /** Returns the name of the value's Lua type. */
     public static String typeName(Object value) {
-        if (value == null) {
-            return "nil";
-        } else if (value instanceof String) {
-            return "string";
-        } else if (value instanceof Double) {
-            return "number";
-        } else if (value instanceof Boolean) {
-            return "boolean";
-        } else if (value instanceof Table) {
-            return "table";
-        } else if (value instanceof Coroutine) {
-            return "thread";
-        }
-        return isFunction(value) ? "function" : "userdata";
+        return switch (value) {
+            case String _ -> "string";
+            case Double _ -> "number";
+            case Boolean _ -> "boolean";
+            case Table _ -> "table";
+            case Coroutine _ -> "thread";
+            case null -> "nil";
+            default -> isFunction(value) ? "function" : "userdata";
+        };
     }
 
     /** Returns whether two values are equal without the {@code __eq} metamethod. */

@@ -270,11 +270,12 @@ public final class BlockedClients {
     }
 
     /** Puts a line to sleep until the line's key no longer has the given version. */
+    @SuppressWarnings("ReferenceEquality")
     private void sleep(WaitLine line, long version) {
         line.cancelWakeUp();
         CompletableFuture<Void> change = start(() -> changes.await(line.id.key(), version));
         line.wakeUp = change;
-        whenDone(change, (unused, failure) -> {
+        whenDone(change, (_, failure) -> {
             if (line.wakeUp != change) {
                 return;
             }

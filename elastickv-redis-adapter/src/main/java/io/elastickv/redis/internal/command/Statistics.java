@@ -46,7 +46,7 @@ public final class Statistics {
         String code = end < 0 ? failure.line() : failure.line().substring(0, end);
         errorReplies.increment();
         if (errors.containsKey(code) || (errors.size() < MAX_ERROR_CODES && code.length() <= MAX_ERROR_CODE_LENGTH)) {
-            errors.computeIfAbsent(code, unused -> new LongAdder()).increment();
+            errors.computeIfAbsent(code, _ -> new LongAdder()).increment();
         }
     }
 

@@ -99,7 +99,7 @@ final class SortedSetAlgebra {
             command.inputs.sort(Comparator.comparingLong(SortedSetOperand::size));
         }
         if (output == Output.COUNT) {
-            return Reply.integer(Math.min(command.limit, command.filterFirst(true, unused -> {})));
+            return Reply.integer(Math.min(command.limit, command.filterFirst(true, _ -> {})));
         }
         List<Scored> members = new ArrayList<>();
         if (operation == Operation.UNION) {

@@ -273,7 +273,7 @@ public final class WorkMemory {
             first.remove();
             turn = next;
             CompletableFuture<Boolean> granted = Objects.requireNonNull(next.granted);
-            CompletableFuture<?> unused =
+            CompletableFuture<?> _ =
                     replies.whenRoomFor(replies.limit() / 2).thenRunAsync(() -> granted.complete(true), UNLOCKED);
         }
     }

@@ -172,7 +172,7 @@ final class ScriptStore {
      */
     void remember(Transaction transaction, NodeInternals internals, String sha, Bytes source) {
         if (source(transaction, sha).isEmpty()) {
-            CompletableFuture<Boolean> unused = adoptOnce(internals);
+            var _ = adoptOnce(internals);
             transaction.put(evaluatedKey(sha), source);
             admit(sha).forEach(transaction::delete);
         }

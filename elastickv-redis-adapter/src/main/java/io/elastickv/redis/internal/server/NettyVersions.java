@@ -26,6 +26,7 @@ final class NettyVersions {
      * application in memory after it has been undeployed. Has no effect if the application has already used Netty, or
      * has set Netty's property itself.
      */
+    @SuppressWarnings("ReferenceEquality")
     static void initializeWithoutLeak() {
         if (PlatformDependent.class.getClassLoader() == ClassLoader.getSystemClassLoader()
                 || System.getProperty(FLIGHT_RECORDER) != null) {
@@ -33,7 +34,7 @@ final class NettyVersions {
         }
         System.setProperty(FLIGHT_RECORDER, "false");
         try {
-            var unused = PlatformDependent.javaVersion(); // The initializer of this class reads the property.
+            var _ = PlatformDependent.javaVersion(); // The initializer of this class reads the property.
         } finally {
             System.clearProperty(FLIGHT_RECORDER);
         }

@@ -5,7 +5,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.util.List;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,7 +79,7 @@ final class StallDetector {
                 watchMemory(ctx, memory);
             }
         };
-        ScheduledFuture<?> unused = ctx.executor().schedule(check, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = ctx.executor().schedule(check, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**

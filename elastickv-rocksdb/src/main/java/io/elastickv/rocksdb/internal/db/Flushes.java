@@ -52,7 +52,7 @@ public final class Flushes {
     void written(long bytes, int ranges) {
         if (ranges > 0 && activeRanges.addAndGet(ranges) >= MAX_RANGES) {
             activeRanges.set(0);
-            var unused = flushSoon();
+            var _ = flushSoon();
         }
         activeBytes.addAndGet(bytes);
         node.buffers.written(bytes);
@@ -99,7 +99,7 @@ public final class Flushes {
 
     private synchronized boolean tryFlush() {
         if (pendingImages == 0) {
-            var unused = start();
+            var _ = start();
         }
         return pendingImages == 0;
     }
@@ -133,8 +133,7 @@ public final class Flushes {
                 .whenComplete((flushed, failure) -> node.buffers.released(bytes))
                 .thenRun(() -> {
                     if (watching.compareAndSet(false, true)) {
-                        var unused =
-                                when(this::measureBacklog, BACKLOG_POLL_NANOS).thenRun(() -> watching.set(false));
+                        var _ = when(this::measureBacklog, BACKLOG_POLL_NANOS).thenRun(() -> watching.set(false));
                     }
                 });
     }

@@ -80,7 +80,7 @@ public final class Workers implements Executor {
             }
         };
         try {
-            var unused = polls.schedule(check, delayNanos, TimeUnit.NANOSECONDS);
+            var _ = polls.schedule(check, delayNanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             check.run();
         }

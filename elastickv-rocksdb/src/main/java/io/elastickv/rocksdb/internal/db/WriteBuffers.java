@@ -43,7 +43,7 @@ final class WriteBuffers {
     /** Starts to flush the largest buffer, if the buffers that receive writes have reached 5/8 of the limit. */
     void flushIfDue() {
         if (activeBytes.get() > limitBytes / 8 * 5 && choosing.compareAndSet(false, true)) {
-            var unused = databases.stream()
+            var _ = databases.stream()
                     .map(Database::flushes)
                     .max(Comparator.comparingLong(Flushes::activeBytes))
                     .<CompletableFuture<?>>map(Flushes::flushSoon)

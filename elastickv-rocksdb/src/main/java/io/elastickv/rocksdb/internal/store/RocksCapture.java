@@ -74,7 +74,7 @@ final class RocksCapture extends StoreCapture {
             });
             CompletableFuture<Image> image = contents.database().flushes().image();
             capture.release = () -> {
-                var unused = image.thenAcceptAsync(
+                var _ = image.thenAcceptAsync(
                         left -> FileTrees.deleteQuietly(left.directory()), contents.node.workers());
             };
             capture.parts.add(capture.new Tables(contents.span(), format, counters, image, onLinked));

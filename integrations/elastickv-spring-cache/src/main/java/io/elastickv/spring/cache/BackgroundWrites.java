@@ -261,7 +261,7 @@ final class BackgroundWrites {
                 CompletableFuture<?> result = attempt(write);
                 boolean immediate = result.isDone();
                 anyEnded |= immediate;
-                var unused = result.whenComplete((any, failure) -> ended(write, failure, !immediate));
+                var _ = result.whenComplete((any, failure) -> ended(write, failure, !immediate));
             }
         }
     }

@@ -39,7 +39,7 @@ final class SerializedValues implements Codec<Object> {
                     e);
         }
         // A value that can be serialized but not deserialized is rejected before it is stored.
-        Object unused = decode(encoded);
+        var _ = decode(encoded);
         return encoded;
     }
 

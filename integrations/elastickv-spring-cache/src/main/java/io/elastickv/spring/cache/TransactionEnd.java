@@ -81,6 +81,7 @@ final class TransactionEnd implements TransactionSynchronization {
         finish(status == STATUS_COMMITTED ? committed : status == STATUS_ROLLED_BACK ? rolledBack : unknown);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void finish(Runnable action) {
         if (!done) {
             done = true;

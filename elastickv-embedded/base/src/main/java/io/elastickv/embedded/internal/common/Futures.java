@@ -20,7 +20,7 @@ public final class Futures {
      * of being lost.
      */
     public static <T> void consume(CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
-        CompletableFuture<T> unused = future.whenComplete((value, thrown) -> {
+        CompletableFuture<T> _ = future.whenComplete((value, thrown) -> {
             try {
                 if (thrown == null) {
                     success.accept(value);

@@ -255,7 +255,7 @@ public final class HeapBudget {
         if (needsCollection(
                 other, heldBytes, cachedBytes, lastingBytes - lastingAtCollectionBytes > other.marginBytes)) {
             lastingAtCollectionBytes = lastingBytes;
-            CompletableFuture<?> unused = other.collect();
+            var _ = other.collect();
         }
         return claimedBytes.get() > 0;
     }

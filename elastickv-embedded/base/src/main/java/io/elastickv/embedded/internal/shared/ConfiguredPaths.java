@@ -72,7 +72,7 @@ public final class ConfiguredPaths {
         if (placeholder.isPresent()) {
             return placeholder;
         }
-        // Java 17 sets user.home to "?" if the user has no entry in /etc/passwd, which is common in containers.
+        // The JVM sets user.home to "?" if HOME is unset and /etc/passwd lacks the user, as in many containers.
         if (text.startsWith(TILDE) || path.startsWith("?")) {
             return Optional.of("the home directory is not known; write the absolute path");
         }

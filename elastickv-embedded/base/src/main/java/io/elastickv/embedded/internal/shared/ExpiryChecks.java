@@ -176,7 +176,7 @@ public final class ExpiryChecks {
     }
 
     private void run(Work work) {
-        var unused = CompletableFuture.completedFuture(work.action)
+        var _ = CompletableFuture.completedFuture(work.action)
                 .thenCompose(Supplier::get)
                 .whenComplete((extended, failure) -> {
                     if (failure != null

@@ -189,7 +189,7 @@ public final class IdleExpiry {
     public CompletableFuture<Boolean> within(long nanos, CompletableFuture<Boolean> wait) {
         if (!wait.isDone()) {
             long limitNanos = Math.min(nanos, TimeUnit.MILLISECONDS.toNanos(MAX_MARGIN_MILLIS));
-            var unused = wait.thenRun(queue.host.timer().after(Math.max(0, limitNanos), () -> wait.complete(false)));
+            var _ = wait.thenRun(queue.host.timer().after(Math.max(0, limitNanos), () -> wait.complete(false)));
         }
         return wait;
     }

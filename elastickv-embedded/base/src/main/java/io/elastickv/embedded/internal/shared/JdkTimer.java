@@ -32,7 +32,7 @@ public final class JdkTimer {
                         () -> {}, task -> ForkJoinPool.commonPool().execute(task))
                 .thenRunAsync(() -> {}, CompletableFuture.delayedExecutor(0, TimeUnit.SECONDS, Runnable::run));
         CountDownLatch ran = new CountDownLatch(1);
-        var unused = done.thenRun(ran::countDown);
+        var _ = done.thenRun(ran::countDown);
         trigger.complete(true);
         try {
             // Waiting for the future instead could run the stages on this thread.

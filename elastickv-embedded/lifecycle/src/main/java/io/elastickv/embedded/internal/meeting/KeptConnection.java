@@ -321,7 +321,7 @@ final class KeptConnection {
                 .filter(reason -> stallWarnings.tryAcquire(System.nanoTime()))
                 .ifPresent(reason -> LOG.warn(
                         "a statement of the meeting place has been waiting for more than {} s. {}",
-                        TimeUnit.NANOSECONDS.toSeconds(STALL_NANOS),
+                        Duration.ofNanos(STALL_NANOS).toSeconds(),
                         reason));
     }
 

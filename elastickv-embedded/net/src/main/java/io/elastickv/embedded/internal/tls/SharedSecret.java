@@ -43,10 +43,7 @@ public final class SharedSecret {
             }
             return Contexts.of(own.getPrivate(), accepted.subList(0, 1), accepted);
         } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException(
-                    "a shared secret needs the JDK's Ed25519 (the module jdk.crypto.ec before JDK 22): "
-                            + e.getMessage(),
-                    e);
+            throw new IllegalStateException("a shared secret needs the JDK's Ed25519: " + e.getMessage(), e);
         }
     }
 

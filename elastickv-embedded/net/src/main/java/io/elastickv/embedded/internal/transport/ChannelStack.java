@@ -223,7 +223,7 @@ final class ChannelStack {
             if (all && looks == 0) {
                 responses.done();
             } else if (!responses.isDone()) {
-                Future<?> unused = timer.schedule(
+                Future<?> _ = timer.schedule(
                         () -> endWhenAllAreHeard(responses, all ? looks - 1 : EXTRA_CHECKS),
                         CHECK_MILLIS,
                         TimeUnit.MILLISECONDS,

@@ -472,6 +472,7 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean mayReach(Link link) {
         LinkFilter filter = config.linkFilter();
         return filter == LinkFilter.OPEN || link.self || filter.allows(localAddress(), link.peerAddress);

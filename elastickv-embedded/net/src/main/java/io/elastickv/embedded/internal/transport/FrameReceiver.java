@@ -88,6 +88,7 @@ public final class FrameReceiver {
     }
 
     /** Returns whether the link filter allows a message received from the given address. */
+    @SuppressWarnings("ReferenceEquality")
     boolean accepts(IpAddress from) {
         if (filter == LinkFilter.OPEN || context.tcp().isSelf(from)) {
             return true;

@@ -414,6 +414,7 @@ public final class Link {
      * Sends the queued JGroups messages, at most one frame of small messages, and at most one chunk of a large message.
      * Returns whether anything was queued.
      */
+    @SuppressWarnings("ReferenceEquality")
     private boolean sendSome() {
         byte[] jgroups = outbox.takeJGroups();
         OutFrame frame = wire.get() == null ? outbox.takeFrame() : null;
@@ -574,6 +575,7 @@ public final class Link {
     }
 
     /** Called when JGroups reports that a bulk connection to this peer was closed. */
+    @SuppressWarnings("ReferenceEquality")
     public void connectionClosed(Connection closed) {
         if (closed == connection) {
             connection = null;

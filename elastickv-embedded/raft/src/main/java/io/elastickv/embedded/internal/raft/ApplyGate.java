@@ -42,7 +42,7 @@ public final class ApplyGate {
         waiting = true;
         preparedIndex = index;
         // If the preparation has failed, applying the command reports the failure.
-        var unused = prepared.whenComplete((result, failure) -> resume.execute(() -> waiting = false));
+        var _ = prepared.whenComplete((result, failure) -> resume.execute(() -> waiting = false));
         return false;
     }
 

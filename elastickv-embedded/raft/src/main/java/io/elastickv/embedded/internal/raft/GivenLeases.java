@@ -78,7 +78,7 @@ public final class GivenLeases {
 
     /** See {@link NodeLeases#leave}. */
     public synchronized void leave(int group, List<NodeLeases.Given> given) {
-        left.computeIfAbsent(group, unused -> new ArrayList<>()).addAll(given);
+        left.computeIfAbsent(group, _ -> new ArrayList<>()).addAll(given);
         left.values().removeIf(all -> all.stream().allMatch(NodeLeases.Given::hasEnded));
     }
 

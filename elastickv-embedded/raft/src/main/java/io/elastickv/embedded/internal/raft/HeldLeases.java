@@ -37,7 +37,7 @@ public final class HeldLeases {
 
     /** See {@link NodeLeases#heldFrom}. */
     public synchronized NodeLeases.@Nullable Held from(String node) {
-        Grantor grantor = grantors.computeIfAbsent(node, unused -> new Grantor());
+        Grantor grantor = grantors.computeIfAbsent(node, _ -> new Grantor());
         grantor.usedNanos = nanos.getAsLong();
         return grantor.lease != null && grantor.lease.isValid() ? grantor.lease : null;
     }

@@ -297,7 +297,7 @@ public final class KeyGrants {
         /** Makes later changes of a part wait for the holder. Returns false if this node has no room for the part. */
         public boolean cover(int part) {
             if (!parts.contains(part) && host.reserve()) {
-                readers.computeIfAbsent(part, unused -> new ArrayList<>(1)).add(this);
+                readers.computeIfAbsent(part, _ -> new ArrayList<>(1)).add(this);
                 parts.add(part);
             }
             return parts.contains(part);
@@ -308,7 +308,7 @@ public final class KeyGrants {
             for (Integer part : dropped) {
                 if (parts.remove(part)) {
                     host.release();
-                    readers.computeIfPresent(part, (unused, all) -> all.remove(this) && all.isEmpty() ? null : all);
+                    readers.computeIfPresent(part, (_, all) -> all.remove(this) && all.isEmpty() ? null : all);
                 }
             }
         }
@@ -327,8 +327,7 @@ public final class KeyGrants {
         public void part(int hash) {
             List<Grant> affected = readers.remove(hash);
             for (int i = 0; affected != null && i < affected.size(); i++) {
-                changed.computeIfAbsent(affected.get(i), unused -> new ArrayList<>())
-                        .add(hash);
+                changed.computeIfAbsent(affected.get(i), _ -> new ArrayList<>()).add(hash);
             }
         }
 

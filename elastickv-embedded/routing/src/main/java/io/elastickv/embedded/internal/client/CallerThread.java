@@ -43,7 +43,7 @@ final class CallerThread implements Executor {
      * future is cancelled and the remaining stages do not run.
      */
     <T> T await(CompletableFuture<T> future, boolean changes) {
-        CompletableFuture<T> unused = future.whenComplete((value, failure) -> execute(() -> {}));
+        CompletableFuture<T> _ = future.whenComplete((value, failure) -> execute(() -> {}));
         try {
             while (!future.isDone()) {
                 stages.take().run();

@@ -48,7 +48,7 @@ public final class Reconciler {
 
     /** Asks for a pass that begins after this call. */
     public void request() {
-        CompletableFuture<Boolean> unused = whenDone();
+        var _ = whenDone();
     }
 
     /** Like {@link #request}, but returns a future that completes when that pass has succeeded, and never fails. */

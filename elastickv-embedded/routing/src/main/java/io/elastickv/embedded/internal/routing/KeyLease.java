@@ -317,7 +317,7 @@ final class KeyLease {
             majority = List.of();
             // The pause limits the requests to a shard that refuses or revokes every lease.
             loop.tickAt(
-                    unused -> {
+                    _ -> {
                         keys.clear();
                         node.remove(route.id(), this);
                     },

@@ -128,7 +128,7 @@ final class KeyLeases {
     private KeyLease leaseOf(ShardClient client) {
         return byShard.computeIfAbsent(
                 client.route().id(),
-                unused -> new KeyLease(this, client.route(), client.loop(), firstNumber + begun.getAndIncrement()));
+                _ -> new KeyLease(this, client.route(), client.loop(), firstNumber + begun.getAndIncrement()));
     }
 
     void remove(int shard, KeyLease ended) {

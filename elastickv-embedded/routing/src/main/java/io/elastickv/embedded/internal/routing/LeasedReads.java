@@ -60,7 +60,7 @@ public final class LeasedReads {
 
     /** Sets or removes the shard's local learner, which answers reads only under its lease. */
     public void setLearner(int shard, @Nullable ShardEndpoint learner) {
-        learners.compute(shard, (unused, old) -> learner);
+        learners.compute(shard, (_, old) -> learner);
     }
 
     /** Returns the heap size of the key leases that this node holds and grants. */

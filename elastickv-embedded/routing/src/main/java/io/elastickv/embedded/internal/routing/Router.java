@@ -451,7 +451,7 @@ public final class Router implements Routes {
             start.run();
         } else {
             SlowCalls.Measurement call = slowCalls.begin("a call during the node's start", SlowCalls.ANY_SLOT);
-            Completion<Boolean> failed = Completion.of(unused -> {}, failure -> {
+            Completion<Boolean> failed = Completion.of(_ -> {}, failure -> {
                 call.end(WaitCause.LEADER);
                 completion.failure(failure);
             });

@@ -34,7 +34,7 @@ final class SlowHolders {
         Score old = scores.get(holder);
         if (delayNanos < SLOW_NANOS) {
             scores.computeIfPresent(
-                    holder, (unused, score) -> score.points == 1 ? null : new Score(score.points - 1, score.slowNanos));
+                    holder, (_, score) -> score.points == 1 ? null : new Score(score.points - 1, score.slowNanos));
         } else if (old == null || nowNanos - old.slowNanos >= delayNanos) { // Overlapping delays count once.
             scores.put(holder, new Score(old == null ? 1 : old.points + 1, nowNanos));
         }

@@ -85,7 +85,7 @@ public final class UpgradeDelay {
     public void remind(@Nullable String leader, int active) {
 
         if (leader != null && isDelayed(active) && needed.get() > active && available > active) {
-            CompletableFuture<Boolean> unused = tell(leader);
+            var _ = tell(leader);
         }
     }
 

@@ -30,6 +30,7 @@ final class VersionGate {
     private final Map<Integer, WaitingRoom> rooms = new HashMap<>();
 
     /** The unfinished calls of {@link #await}, in their order. Guarded by this. */
+    @SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
     private final Map<CompletableFuture<Boolean>, ClusterFeature> waits = new LinkedHashMap<>();
 
     private final String self;
@@ -98,7 +99,7 @@ final class VersionGate {
         // The timer also ends the wait at a shutdown, because a closed scheduler runs its tasks at once.
         Runnable cancelTimer = scheduler.after(
                 Math.max(0, deadlineNanos - MARGIN_NANOS - scheduler.nanoTime()), () -> wait.complete(false));
-        CompletableFuture<Void> unused = wait.thenAccept(activated -> {
+        CompletableFuture<Void> _ = wait.thenAccept(activated -> {
             cancelTimer.run();
             synchronized (this) {
                 waits.remove(wait);

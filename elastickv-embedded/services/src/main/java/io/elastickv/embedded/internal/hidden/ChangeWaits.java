@@ -62,6 +62,8 @@ final class ChangeWaits {
         final Subject subject;
         final long ticket;
         final int slot;
+
+        @SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
         final Set<CompletableFuture<@Nullable Void>> callers = new LinkedHashSet<>();
 
         Wait(Subject subject, long ticket) {

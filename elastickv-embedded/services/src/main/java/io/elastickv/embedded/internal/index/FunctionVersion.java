@@ -104,8 +104,7 @@ final class FunctionVersion extends ObjectOutputStream {
         objects.removeIf(FunctionVersion::hasOwnMapper);
         writeCodec(terms, objects);
         writeChars(values.typeName() + " " + terms.typeName());
-        Classes classes =
-                HASHES.get(type).computeIfAbsent(roots, unused -> hashOfClasses(type.getClassLoader(), roots));
+        Classes classes = HASHES.get(type).computeIfAbsent(roots, _ -> hashOfClasses(type.getClassLoader(), roots));
         write(classes.hash);
         flush();
         long ofCode = numberOf(digest, "");

@@ -132,7 +132,7 @@ final class IndexSearch {
             }
             String node = choose(shard, byNode.keySet());
             if (node != null) {
-                byNode.computeIfAbsent(node, unused -> new ArrayList<>()).add(shard);
+                byNode.computeIfAbsent(node, _ -> new ArrayList<>()).add(shard);
             }
         }
         if (byNode.isEmpty()) {

@@ -148,7 +148,7 @@ final class NodeSearch {
     private CompletableFuture<CommandResult> advanceTime(ReplicaWait wait) {
         int shard = Objects.requireNonNull(wait.replica).group().groupId();
         return host.store()
-                .future((requests, unused, completion) -> host.router()
+                .future((requests, _, completion) -> host.router()
                         .writeTo(shard, new Command.AdvanceTime(wait.readMillis), deadlineNanos, completion));
     }
 

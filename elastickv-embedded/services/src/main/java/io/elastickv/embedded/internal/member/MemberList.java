@@ -146,7 +146,7 @@ final class MemberList {
     // ---- rounds
 
     private void refreshSoon() {
-        CompletableFuture<Boolean> unused = refresh(); // The next tick repeats a round that has failed.
+        var _ = refresh(); // The next tick repeats a round that has failed.
     }
 
     /** Returns the future of a round that starts after this call. */

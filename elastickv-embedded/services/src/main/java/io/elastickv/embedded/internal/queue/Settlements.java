@@ -24,6 +24,7 @@ final class Settlements {
 
     /** The name of the queue for each settlement in progress. */
     @GuardedBy("this")
+    @SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
     private final Map<CompletableFuture<Boolean>, String> unfinished = new LinkedHashMap<>();
 
     /** @param store runs timers on any thread */

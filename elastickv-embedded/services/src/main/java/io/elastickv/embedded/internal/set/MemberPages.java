@@ -82,6 +82,6 @@ final class MemberPages<T> implements Iterator<T> {
                             return true;
                         },
                         target.sets()::callback);
-        Futures.consume(visited, unused -> continueAsync(action, done), done::completeExceptionally);
+        Futures.consume(visited, _ -> continueAsync(action, done), done::completeExceptionally);
     }
 }

@@ -170,10 +170,6 @@ enum PlantedServiceBug {
         this.mutation = mutation;
     }
 
-    /**
-     * Disables each precondition in {@code batch} that matches {@code ignored}, by replacing it with a precondition
-     * that always holds. The precondition is not simply removed, because its key must still be locked.
-     */
     /** Drops the steps of one type on the queue entries whose kind is one of the given letters. */
     private static InBatches withoutQueueSteps(Class<? extends Command.Step> type, String kinds) {
         Predicate<Command.Step> dropped = step -> {
@@ -192,6 +188,10 @@ enum PlantedServiceBug {
                                 .toList()));
     }
 
+    /**
+     * Disables each precondition in {@code batch} that matches {@code ignored}, by replacing it with a precondition
+     * that always holds. The precondition is not simply removed, because its key must still be locked.
+     */
     private static Command.AtomicBatch without(Command.AtomicBatch batch, Predicate<Command.Requirement> ignored) {
         return new Command.AtomicBatch(
                 batch.requirements().stream()

@@ -74,6 +74,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
      * @param engineFactory creates the engine, and opens the data directory unless the node is storage-less
      * @param undo receives the actions that release the components if the node cannot be created
      */
+    @SuppressWarnings("this-escape") // The components use the methods of a subclass only after the start.
     protected SingleShardNode(
             NodeConfig config, BatchingRpc rpc, Function<EngineHost, E> engineFactory, Consumer<AutoCloseable> undo) {
         super(config, LOG);

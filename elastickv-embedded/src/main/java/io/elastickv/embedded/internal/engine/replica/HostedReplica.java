@@ -418,7 +418,7 @@ public final class HostedReplica implements CheckpointedReplica {
             readFailed(context);
             return;
         }
-        var unused = raft().readIndex()
+        var _ = raft().readIndex()
                 .whenComplete((confirmed, failure) -> onLoop(() -> {
                     if (failure == null) {
                         reads.ready(new ReadReady(context, confirmed.index(), confirmed.leaderClockMillis()));

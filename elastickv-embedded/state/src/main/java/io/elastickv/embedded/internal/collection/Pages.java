@@ -132,7 +132,7 @@ final class Pages {
 
     /** Replaces a page that has been read, or creates a page. */
     void put(long number, byte[] node) {
-        Page page = cache.computeIfAbsent(number, unused -> new Page());
+        Page page = cache.computeIfAbsent(number, _ -> new Page());
         unflushedBytes += node.length - page.unflushedBytes();
         page.node = node;
         page.changed = true;

@@ -366,6 +366,7 @@ final class CommandExecutor {
      * Returns an upper bound for the size of the results of a batch's steps. The bound lets an oversized batch be
      * rejected before any step runs. Otherwise every replica would have to hold the oversized results in memory.
      */
+    @SuppressWarnings("ReferenceEquality")
     private long returnedBytes(long now, int slot, List<Command.Step> steps) {
         if (steps.size() < 2 || steps.stream().filter(CommandExecutor::returns).count() < 2) {
             return 0; // A single value always fits into a response.

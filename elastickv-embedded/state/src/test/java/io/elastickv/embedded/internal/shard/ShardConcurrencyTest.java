@@ -233,7 +233,7 @@ class ShardConcurrencyTest {
                 }
             };
             run(READERS - 1, writer, () -> {
-                Random own = new Random(seed + Thread.currentThread().getId());
+                Random own = new Random(seed + Thread.currentThread().threadId());
                 while (!stop.get()) {
                     Set<String> missing = new HashSet<>(staying);
                     ShardModelTest.scanAll(shard.machine, 1 + own.nextInt(500), 1 + own.nextInt(5))

@@ -149,7 +149,7 @@ final class ShardCosts {
 
     private static long allocatedBytes() {
         return ((com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean())
-                .getThreadAllocatedBytes(Thread.currentThread().getId());
+                .getThreadAllocatedBytes(Thread.currentThread().threadId());
     }
 
     /** Returns this thread's CPU time, which excludes the work of other processes on the machine. */

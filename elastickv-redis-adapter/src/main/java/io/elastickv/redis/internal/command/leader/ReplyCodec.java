@@ -34,46 +34,52 @@ public final class ReplyCodec {
     }
 
     private static void write(ByteWriter out, Reply reply, int depth) {
-        if (reply instanceof Reply.Bulk bulk) {
-            out.putByte('$');
-            out.putBytes(bulk.bytes());
-        } else if (reply instanceof Reply.Int integer) {
-            out.putByte(':');
-            out.putLong(integer.value());
-        } else if (reply instanceof Reply.Array array) {
-            writeAll(out, '*', array.items(), depth);
-        } else if (reply instanceof Reply.Simple simple) {
-            out.putByte('+');
-            Wire.putLatin1(out, simple.line());
-        } else if (reply instanceof Reply.Null none) {
-            out.putByte('_');
-            out.putBoolean(none.array());
-        } else if (reply instanceof Reply.Failure failure) {
-            out.putByte('-');
-            Wire.putLatin1(out, failure.line());
-        } else if (reply instanceof Reply.Real real) {
-            out.putByte(',');
-            out.putLong(Double.doubleToLongBits(real.value()));
-        } else if (reply instanceof Reply.Dictionary dictionary) {
-            writeAll(out, '%', dictionary.keysAndValues(), depth);
-        } else if (reply instanceof Reply.Group group) {
-            writeAll(out, '~', group.items(), depth);
-        } else if (reply instanceof Reply.Push push) {
-            writeAll(out, '>', push.items(), depth);
-        } else if (reply instanceof Reply.Bool bool) {
-            out.putByte('#');
-            out.putBoolean(bool.value());
-        } else if (reply instanceof Reply.BigNumber number) {
-            out.putByte('(');
-            Wire.putLatin1(out, number.digits());
-        } else if (reply instanceof Reply.Verbatim verbatim) {
-            out.putByte('=');
-            out.putBytes(verbatim.bytes());
-        } else if (reply instanceof Reply.Blocked blocked) {
-            out.putByte('B');
-            writeBlocked(out, blocked, depth);
-        } else {
-            out.putByte('N');
+        switch (reply) {
+            case Reply.Bulk bulk -> {
+                out.putByte('$');
+                out.putBytes(bulk.bytes());
+            }
+            case Reply.Int integer -> {
+                out.putByte(':');
+                out.putLong(integer.value());
+            }
+            case Reply.Array array -> writeAll(out, '*', array.items(), depth);
+            case Reply.Simple simple -> {
+                out.putByte('+');
+                Wire.putLatin1(out, simple.line());
+            }
+            case Reply.Null none -> {
+                out.putByte('_');
+                out.putBoolean(none.array());
+            }
+            case Reply.Failure failure -> {
+                out.putByte('-');
+                Wire.putLatin1(out, failure.line());
+            }
+            case Reply.Real real -> {
+                out.putByte(',');
+                out.putLong(Double.doubleToLongBits(real.value()));
+            }
+            case Reply.Dictionary dictionary -> writeAll(out, '%', dictionary.keysAndValues(), depth);
+            case Reply.Group group -> writeAll(out, '~', group.items(), depth);
+            case Reply.Push push -> writeAll(out, '>', push.items(), depth);
+            case Reply.Bool bool -> {
+                out.putByte('#');
+                out.putBoolean(bool.value());
+            }
+            case Reply.BigNumber number -> {
+                out.putByte('(');
+                Wire.putLatin1(out, number.digits());
+            }
+            case Reply.Verbatim verbatim -> {
+                out.putByte('=');
+                out.putBytes(verbatim.bytes());
+            }
+            case Reply.Blocked blocked -> {
+                out.putByte('B');
+                writeBlocked(out, blocked, depth);
+            }
+            default -> out.putByte('N');
         }
     }
 

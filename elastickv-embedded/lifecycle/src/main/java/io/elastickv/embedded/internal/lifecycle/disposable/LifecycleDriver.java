@@ -89,34 +89,34 @@ final class LifecycleDriver {
     }
 
     private void carryOut(Effect effect) throws IOException {
-        if (effect instanceof Effect.UpdateRecord update) {
-            Objects.requireNonNull(records).update(update.change());
-        } else if (effect instanceof Effect.Join join) {
-            node.join(join.cluster());
-        } else if (effect instanceof Effect.Restore restore) {
-            context.jobs().execute(() -> restore(restore.record(), restore.floorMillis()));
-        } else if (effect instanceof Effect.ReportBlocked blocked) {
-            node.reportBlocked(blocked.reason());
-        } else if (effect instanceof Effect.Drain drain) {
-            if (drain.member().equals(context.name()) || node.isDisposable(drain.member())) {
-                node.drain(drain.member());
+        switch (effect) {
+            case Effect.UpdateRecord update -> Objects.requireNonNull(records).update(update.change());
+            case Effect.Join join -> node.join(join.cluster());
+            case Effect.Restore restore ->
+                context.jobs().execute(() -> restore(restore.record(), restore.floorMillis()));
+            case Effect.ReportBlocked blocked -> node.reportBlocked(blocked.reason());
+            case Effect.Drain drain -> {
+                if (drain.member().equals(context.name()) || node.isDisposable(drain.member())) {
+                    node.drain(drain.member());
+                }
             }
-        } else if (effect instanceof Effect.Enter enter) {
-            node.enter(enter.stage());
-            deliver(life -> life.onEntered(enter.stage()));
-        } else if (effect instanceof Effect.EndCluster end) {
-            Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - context.nanos()));
-            Objects.requireNonNull(saved).end(end.cluster(), end.instances(), left);
-        } else if (effect instanceof Effect.CancelDrain cancel) {
-            cancelDrain(cancel.view());
-        } else if (effect instanceof Effect.Fail fail) {
-            node.fail(fail.reason());
-        } else {
-            switch ((Plain) effect) {
-                case STOP_JOINING -> node.stopJoining();
-                case SERVE -> node.release();
-                case START_HAND_OVER -> context.jobs().execute(this::handOver);
-                case COMPLETE_HAND_OVER -> handedOver.complete(true);
+            case Effect.Enter enter -> {
+                node.enter(enter.stage());
+                deliver(life -> life.onEntered(enter.stage()));
+            }
+            case Effect.EndCluster end -> {
+                Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - context.nanos()));
+                Objects.requireNonNull(saved).end(end.cluster(), end.instances(), left);
+            }
+            case Effect.CancelDrain cancel -> cancelDrain(cancel.view());
+            case Effect.Fail fail -> node.fail(fail.reason());
+            case Plain plain -> {
+                switch (plain) {
+                    case STOP_JOINING -> node.stopJoining();
+                    case SERVE -> node.release();
+                    case START_HAND_OVER -> context.jobs().execute(this::handOver);
+                    case COMPLETE_HAND_OVER -> handedOver.complete(true);
+                }
             }
         }
     }

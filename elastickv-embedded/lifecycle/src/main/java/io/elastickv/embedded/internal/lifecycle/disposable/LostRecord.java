@@ -66,7 +66,7 @@ final class LostRecord {
                 return place.wholeStreams();
             } catch (IOException e) {
                 // In an outage, this call fails too.
-                var unused = place.read(RecordStore.NAME);
+                var _ = place.read(RecordStore.NAME);
             }
         }
         return List.of();

@@ -417,7 +417,8 @@ public final class NodeDeployment {
         if (leavesToLog && meeting != null) {
             if (config.consensus().leaseReads()) {
                 // The rebuilt groups know nothing of the key leases that rest on this node's grants.
-                config.environment().pause(TimeUnit.NANOSECONDS.toMillis(LeaseMark.LONGEST_LEASE_NANOS));
+                config.environment()
+                        .pause(Duration.ofNanos(LeaseMark.LONGEST_LEASE_NANOS).toMillis());
             }
             dataIsNeeded = !await(meeting.ended().thenApplyAsync(ended -> meeting.unlist(), jobs), UNLIST_NANOS);
         }

@@ -58,7 +58,7 @@ final class Disagreement {
                 .forEach(hello -> groups.computeIfAbsent(value.apply(hello), any -> new ArrayList<>())
                         .add(hello));
         return groups.values().stream()
-                .sorted(Comparator.comparing((List<Hello> group) -> -group.size()))
+                .sorted(Comparator.comparingInt((List<Hello> group) -> -group.size()))
                 .toList();
     }
 

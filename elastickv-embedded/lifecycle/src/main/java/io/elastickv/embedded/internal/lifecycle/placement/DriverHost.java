@@ -37,7 +37,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +121,7 @@ final class DriverHost implements AutoCloseable {
         this.thread = context.threads().placement();
         this.notifyPeers = notifyPeers;
         context.channel().rpc().register(RpcMethods.ADMIN, (from, payload, responder) -> {
-            CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
+            CompletableFuture<Void> _ = answer(AdminProtocol.Request.decode(payload))
                     .thenAccept(answer -> responder.reply(AdminProtocol.encode(answer)));
         });
     }
@@ -144,7 +143,7 @@ final class DriverHost implements AutoCloseable {
 
     private void scheduleAfter(long millis, Runnable task) {
         try {
-            ScheduledFuture<?> unused = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("node {}: the placement driver stops because the node is closing", self, e);
         }

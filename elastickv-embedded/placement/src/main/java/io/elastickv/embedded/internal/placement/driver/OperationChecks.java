@@ -50,20 +50,18 @@ final class OperationChecks {
         }
         Operation.OfShard of = (Operation.OfShard) operation;
         CatalogShard shard = shard(of.shard(), of.epoch());
-        if (operation instanceof Operation.MergeShards merge) {
-            merge(shard, shard(merge.right(), merge.rightEpoch()));
-        } else if (operation instanceof Operation.SplitShard split) {
-            split(shard, split);
-        } else if (operation instanceof Operation.RelieveKey relieve) {
-            require(
-                    shard.slots().contains(relieve.slot()),
-                    "slot " + relieve.slot() + " does not belong to " + name(shard.id()));
-        } else if (operation instanceof Operation.EndRelief end) {
-            require(
-                    shard.relieved().contains(new RelievedKey(end.slot(), end.key())),
-                    "the key in " + name(shard.id()) + " is not under hot-key relief");
-        } else {
-            replicas(shard, operation);
+        switch (operation) {
+            case Operation.MergeShards merge -> merge(shard, shard(merge.right(), merge.rightEpoch()));
+            case Operation.SplitShard split -> split(shard, split);
+            case Operation.RelieveKey relieve ->
+                require(
+                        shard.slots().contains(relieve.slot()),
+                        "slot " + relieve.slot() + " does not belong to " + name(shard.id()));
+            case Operation.EndRelief end ->
+                require(
+                        shard.relieved().contains(new RelievedKey(end.slot(), end.key())),
+                        "the key in " + name(shard.id()) + " is not under hot-key relief");
+            default -> replicas(shard, operation);
         }
         busy.addAll(operation.groups());
     }

@@ -221,30 +221,29 @@ public final class PlacementDriver {
         RequestHandler requests = new RequestHandler(context, edit, stopIsFinal);
         Changes changes = new Changes();
         long id = 0;
-        if (request instanceof PlacementRequest.Join join) {
-            requests.join(join);
-        } else if (request instanceof PlacementRequest.Drain drain) {
-            requests.drain(drain);
-            if (context.isDisposable(drain.node())) {
-                planAtOnce(now);
+        switch (request) {
+            case PlacementRequest.Join join -> requests.join(join);
+            case PlacementRequest.Drain drain -> {
+                requests.drain(drain);
+                if (context.isDisposable(drain.node())) {
+                    planAtOnce(now);
+                }
             }
-        } else if (request instanceof PlacementRequest.Stay stay) {
-            requests.stay(stay);
-        } else if (request instanceof PlacementRequest.SetReplicationFactor set) {
-            requests.set(set);
-        } else if (request instanceof PlacementRequest.SetAutomation set) {
-            requests.set(set);
-        } else if (request instanceof PlacementRequest.HoldUpgrade hold) {
-            requests.set(hold);
-        } else if (request instanceof PlacementRequest.Abandon abandon) {
-            id = abandon.operation();
-            stepRunner.abandon(id, context, edit, changes);
-        } else {
-            id = requests.known(request);
-            if (id == 0) {
-                Operation operation = requests.operation(request);
-                new OperationChecks(context).admitRequested(operation, observations);
-                id = begin(operation, "requested by an operator", CatalogOperation.OPERATOR, edit, changes, now);
+            case PlacementRequest.Stay stay -> requests.stay(stay);
+            case PlacementRequest.SetReplicationFactor set -> requests.set(set);
+            case PlacementRequest.SetAutomation set -> requests.set(set);
+            case PlacementRequest.HoldUpgrade hold -> requests.set(hold);
+            case PlacementRequest.Abandon abandon -> {
+                id = abandon.operation();
+                stepRunner.abandon(id, context, edit, changes);
+            }
+            default -> {
+                id = requests.known(request);
+                if (id == 0) {
+                    Operation operation = requests.operation(request);
+                    new OperationChecks(context).admitRequested(operation, observations);
+                    id = begin(operation, "requested by an operator", CatalogOperation.OPERATOR, edit, changes, now);
+                }
             }
         }
         changes.decided.addAll(requests.decisions());

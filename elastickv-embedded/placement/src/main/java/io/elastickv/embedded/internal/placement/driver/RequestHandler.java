@@ -75,81 +75,90 @@ final class RequestHandler {
     }
 
     private static boolean matches(PlacementRequest request, Operation operation) {
-        if (request instanceof PlacementRequest.Split split && operation instanceof Operation.SplitShard one) {
-            return one.shard() == split.shard()
-                    && SplitSteps.run(one).first() == split.firstSlot()
-                    && one.childLeader() == null;
-        } else if (request instanceof PlacementRequest.Merge merge && operation instanceof Operation.MergeShards one) {
-            return one.shard() == merge.left() && one.right() == merge.right();
-        } else if (request instanceof PlacementRequest.Move move && operation instanceof Operation.MoveReplica one) {
-            return one.shard() == move.shard()
-                    && one.from().equals(move.from())
-                    && one.to().equals(move.to());
-        } else if (request instanceof PlacementRequest.Transfer transfer
-                && operation instanceof Operation.TransferLeader one) {
-            return one.shard() == transfer.shard() && one.to().equals(transfer.to());
-        }
-        return false;
+        return switch (request) {
+            case PlacementRequest.Split split
+            when operation instanceof Operation.SplitShard one ->
+                one.shard() == split.shard()
+                        && SplitSteps.run(one).first() == split.firstSlot()
+                        && one.childLeader() == null;
+            case PlacementRequest.Merge merge
+            when operation instanceof Operation.MergeShards one ->
+                one.shard() == merge.left() && one.right() == merge.right();
+            case PlacementRequest.Move move
+            when operation instanceof Operation.MoveReplica one ->
+                one.shard() == move.shard()
+                        && one.from().equals(move.from())
+                        && one.to().equals(move.to());
+            case PlacementRequest.Transfer transfer
+            when operation instanceof Operation.TransferLeader one ->
+                one.shard() == transfer.shard() && one.to().equals(transfer.to());
+            default -> false;
+        };
     }
 
     /** Returns whether the cluster is still in the state that the request asks for. */
     private boolean isStillInEffect(PlacementRequest request) {
-        if (request instanceof PlacementRequest.Split split) {
-            return catalog.shards().values().stream()
-                    .anyMatch(shard -> shard.slots().first() == split.firstSlot() && shard.id() != split.shard());
-        } else if (request instanceof PlacementRequest.Merge merge) {
-            return !catalog.shards().containsKey(merge.right());
-        } else if (request instanceof PlacementRequest.Move move) {
-            ReplicaState moved = context.replica(move.shard(), move.to());
-            return moved != null && moved.voter() && context.replica(move.shard(), move.from()) == null;
-        } else if (request instanceof PlacementRequest.Transfer transfer) {
-            return transfer.to().equals(context.leaderOf(transfer.shard()));
-        }
-        return false;
+        return switch (request) {
+            case PlacementRequest.Split split ->
+                catalog.shards().values().stream()
+                        .anyMatch(shard -> shard.slots().first() == split.firstSlot() && shard.id() != split.shard());
+            case PlacementRequest.Merge merge -> !catalog.shards().containsKey(merge.right());
+            case PlacementRequest.Move move -> {
+                ReplicaState moved = context.replica(move.shard(), move.to());
+                yield moved != null && moved.voter() && context.replica(move.shard(), move.from()) == null;
+            }
+            case PlacementRequest.Transfer transfer -> transfer.to().equals(context.leaderOf(transfer.shard()));
+            default -> false;
+        };
     }
 
     /** Returns the operation that executes the request. */
     Operation operation(PlacementRequest request) throws RefusedException {
-        if (request instanceof PlacementRequest.Split split) {
-            CatalogShard shard = shard(split.shard());
-            int last = shard.slots().last();
-            if (split.firstSlot() <= shard.slots().first() || split.firstSlot() > last) {
-                throw new RefusedException("shard " + shard.id() + " owns " + Descriptions.slots(shard.slots())
-                        + "; the new shard must start at one of these slots, but not at the first");
-            }
-            return new Operation.SplitShard(
-                    shard.id(), shard.epoch(), List.of(new SlotRange(split.firstSlot(), last)), null);
-        } else if (request instanceof PlacementRequest.Merge merge) {
-            CatalogShard left = shard(merge.left());
-            for (CatalogShard right : catalog.shards().values()) {
-                boolean meant = merge.right() == CatalogOperation.NO_SHARD || merge.right() == right.id();
-                if (meant && right.slots().first() == left.slots().last() + 1) {
-                    return new Operation.MergeShards(left.id(), left.epoch(), right.id(), right.epoch());
+        return switch (request) {
+            case PlacementRequest.Split split -> {
+                CatalogShard shard = shard(split.shard());
+                int last = shard.slots().last();
+                if (split.firstSlot() <= shard.slots().first() || split.firstSlot() > last) {
+                    throw new RefusedException("shard " + shard.id() + " owns " + Descriptions.slots(shard.slots())
+                            + "; the new shard must start at one of these slots, but not at the first");
                 }
+                yield new Operation.SplitShard(
+                        shard.id(), shard.epoch(), List.of(new SlotRange(split.firstSlot(), last)), null);
             }
-            if (merge.right() != CatalogOperation.NO_SHARD) {
-                throw new RefusedException("shard " + merge.right() + " does not follow shard " + left.id()
-                        + ", which owns " + Descriptions.slots(left.slots()));
+            case PlacementRequest.Merge merge -> {
+                CatalogShard left = shard(merge.left());
+                for (CatalogShard right : catalog.shards().values()) {
+                    boolean meant = merge.right() == CatalogOperation.NO_SHARD || merge.right() == right.id();
+                    if (meant && right.slots().first() == left.slots().last() + 1) {
+                        yield new Operation.MergeShards(left.id(), left.epoch(), right.id(), right.epoch());
+                    }
+                }
+                if (merge.right() != CatalogOperation.NO_SHARD) {
+                    throw new RefusedException("shard " + merge.right() + " does not follow shard " + left.id()
+                            + ", which owns " + Descriptions.slots(left.slots()));
+                }
+                throw new RefusedException(
+                        "no shard follows shard " + left.id() + ", which owns " + Descriptions.slots(left.slots()));
             }
-            throw new RefusedException(
-                    "no shard follows shard " + left.id() + ", which owns " + Descriptions.slots(left.slots()));
-        } else if (request instanceof PlacementRequest.Add add) {
-            return new Operation.AddReplica(add.shard(), shard(add.shard()).epoch(), add.node());
-        } else if (request instanceof PlacementRequest.Remove remove) {
-            return new Operation.RemoveReplica(
-                    remove.shard(), shard(remove.shard()).epoch(), remove.node());
-        } else if (request instanceof PlacementRequest.Move move) {
-            return new Operation.MoveReplica(move.shard(), shard(move.shard()).epoch(), move.from(), move.to());
-        } else if (request instanceof PlacementRequest.Transfer transfer) {
-            String leader = context.leaderOf(transfer.shard());
-            if (leader == null) {
-                throw RefusedException.temporary(
-                        "shard " + transfer.shard() + " has no leader at the moment; try again shortly");
+            case PlacementRequest.Add add ->
+                new Operation.AddReplica(add.shard(), shard(add.shard()).epoch(), add.node());
+            case PlacementRequest.Remove remove ->
+                new Operation.RemoveReplica(
+                        remove.shard(), shard(remove.shard()).epoch(), remove.node());
+            case PlacementRequest.Move move ->
+                new Operation.MoveReplica(move.shard(), shard(move.shard()).epoch(), move.from(), move.to());
+            case PlacementRequest.Transfer transfer -> {
+                String leader = context.leaderOf(transfer.shard());
+                if (leader == null) {
+                    throw RefusedException.temporary(
+                            "shard " + transfer.shard() + " has no leader at the moment; try again shortly");
+                }
+                yield new Operation.TransferLeader(
+                        transfer.shard(), shard(transfer.shard()).epoch(), leader, transfer.to());
             }
-            return new Operation.TransferLeader(
-                    transfer.shard(), shard(transfer.shard()).epoch(), leader, transfer.to());
-        }
-        throw new IllegalArgumentException("the request does not correspond to an operation: " + request);
+            default ->
+                throw new IllegalArgumentException("the request does not correspond to an operation: " + request);
+        };
     }
 
     private CatalogShard shard(int id) throws RefusedException {

@@ -61,8 +61,8 @@ public record ShardLoadStats(
     static ShardLoadStats of(int shard, List<ReplicaReport> reports) {
         ReplicaReport first = reports.stream()
                 .max(Comparator.comparing((ReplicaReport each) -> each.replica().leads())
-                        .thenComparing(each -> each.replica().term())
-                        .thenComparing(each -> each.replica().reading().writesPerSecond())
+                        .thenComparingLong(each -> each.replica().term())
+                        .thenComparingDouble(each -> each.replica().reading().writesPerSecond())
                         .thenComparing(ReplicaReport::node))
                 .orElseThrow();
         LoadReport.Replica leader = first.replica();
@@ -140,7 +140,7 @@ public record ShardLoadStats(
         ordered.removeIf(each -> each.getValue() <= 0);
         ordered.sort(Map.Entry.<KeyOfSlot, Double>comparingByValue()
                 .reversed()
-                .thenComparing(each -> each.getKey().slot()));
+                .thenComparingInt(each -> each.getKey().slot()));
         return ordered.stream()
                 .map(each -> new HotKey(
                         each.getKey().slot(),

@@ -112,7 +112,7 @@ final class NodeTable {
             if (byName.put(node.name(), i) != null) {
                 throw new IllegalArgumentException("two nodes are named " + node.name());
             }
-            zone[i] = zoneNumbers.computeIfAbsent(node.zone(), unused -> zoneNumbers.size());
+            zone[i] = zoneNumbers.computeIfAbsent(node.zone(), _ -> zoneNumbers.size());
             machine[i] = node.machine().isEmpty() ? i : firstOnMachine.merge(node.machine(), i, Math::min);
             draining[i] = node.lifecycle() == NodeState.Lifecycle.DRAINING;
             up[i] = node.liveness() == NodeState.Liveness.UP;

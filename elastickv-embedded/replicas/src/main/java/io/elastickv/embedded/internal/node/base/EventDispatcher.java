@@ -42,6 +42,7 @@ public final class EventDispatcher {
     }
 
     /** Delivers an event to a single listener, in order with all other events. */
+    @SuppressWarnings("ReferenceEquality")
     public void fireTo(ClusterListener listener, ClusterEvent event) {
         fire(mailboxes.stream().filter(mailbox -> mailbox.listener == listener).toList(), List.of(event));
     }

@@ -142,7 +142,7 @@ public final class NodeThreads implements AutoCloseable {
      */
     public void after(long nanos, Runnable task) {
         try {
-            ScheduledFuture<?> unused = control.schedule(controlTask(task), nanos, TimeUnit.NANOSECONDS);
+            var _ = control.schedule(controlTask(task), nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("the node is closing, a task is dropped", e);
         }
@@ -153,7 +153,7 @@ public final class NodeThreads implements AutoCloseable {
      */
     public void watchDisk(long millis, Runnable task) {
         try {
-            ScheduledFuture<?> unused = diskWatch.schedule(guarded(task), millis, TimeUnit.MILLISECONDS);
+            var _ = diskWatch.schedule(guarded(task), millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("the node is closing, a task is dropped", e);
         }
@@ -206,7 +206,7 @@ public final class NodeThreads implements AutoCloseable {
     public void startPeriodicTasks() {
         started = true;
         long millis = PeriodicTasks.BEAT_MILLIS;
-        ScheduledFuture<?> unused =
+        ScheduledFuture<?> _ =
                 control.scheduleWithFixedDelay(controlTask(periodic::beat), millis, millis, TimeUnit.MILLISECONDS);
     }
 

@@ -206,6 +206,7 @@ public final class Checkpointer {
     /**
      * Compacts the groups' logs. If no checkpoint is in progress, also starts the most urgent checkpoint that is due.
      */
+    @SuppressWarnings("ReferenceEquality")
     public void poll() {
         if (closed) {
             return;
@@ -502,6 +503,7 @@ public final class Checkpointer {
         ended(group, null);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void ended(CheckpointedReplica group, @Nullable Throwable cause) {
         long delayNanos = PAUSE_NANOS;
         int failures = 0;

@@ -41,7 +41,7 @@ final class SnapshotExports {
         if (disk != null && !closed) {
             SnapshotExport export = new SnapshotExport(newest, disk.readers());
             exports.put(node, export);
-            var unused = CompletableFuture.runAsync(() -> export.prepare(machine, directory), disk.readers())
+            var _ = CompletableFuture.runAsync(() -> export.prepare(machine, directory), disk.readers())
                     .whenComplete((done, failure) -> timer.after(UNREAD_NANOS, export::closeIfUnused));
         }
         return null;

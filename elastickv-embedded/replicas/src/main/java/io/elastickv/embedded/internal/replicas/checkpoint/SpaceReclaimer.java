@@ -98,6 +98,7 @@ final class SpaceReclaimer {
     }
 
     /** Measures the replicas and the log, and starts or ends the reclaiming of space. */
+    @SuppressWarnings("ReferenceEquality")
     void update(Map<Integer, CheckpointedReplica> groups, long nowNanos) {
         replicas.entrySet().removeIf(known -> groups.get(known.getKey()) != known.getValue().group);
         long totalBytes = 0;

@@ -99,7 +99,7 @@ public final class StateReaders {
         long now = nanos.getAsLong();
         waiting.values().removeIf(other -> now - other.lastNanos > LEAST_NANOS);
         return now
-                - waiting.merge(node, new Waiting(now, now), (before, unused) -> new Waiting(before.sinceNanos, now))
+                - waiting.merge(node, new Waiting(now, now), (before, _) -> new Waiting(before.sinceNanos, now))
                         .sinceNanos;
     }
 

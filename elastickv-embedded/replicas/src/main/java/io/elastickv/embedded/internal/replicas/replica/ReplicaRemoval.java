@@ -123,7 +123,7 @@ final class ReplicaRemoval {
     void delete(int shard, Runnable close) {
         // The removal record is written after the group's last log write. This order is guaranteed because this code
         // runs on the group's event loop, and the log writes each loop's batches in the order of submission.
-        CompletableFuture<Boolean> unused = end(shard).whenComplete((done, failure) -> {
+        CompletableFuture<Boolean> _ = end(shard).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn(
                         "node {}: {}: the removal of the replica could not be written to the log",

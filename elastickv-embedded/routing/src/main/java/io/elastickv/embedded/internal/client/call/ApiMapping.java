@@ -46,31 +46,27 @@ public final class ApiMapping {
 
     static Precondition toCommand(Condition condition) {
         Objects.requireNonNull(condition, "condition");
-        if (condition instanceof Condition.Absent) {
-            return Precondition.ABSENT;
-        } else if (condition instanceof Condition.Present) {
-            return Precondition.PRESENT;
-        } else if (condition instanceof Condition.VersionIs is) {
-            return is.version() == 0 ? Precondition.ABSENT : new Precondition.VersionIs(is.version());
-        } else if (condition instanceof Condition.Unchanged is) {
-            return new Precondition.Unchanged(
-                    is.version(), is.expiresAt().map(ApiMapping::millis).orElse(0L));
-        } else if (condition instanceof Condition.ValueIs is) {
-            return new Precondition.ValueIs(checkValue(is.value()));
-        }
-        return Precondition.ALWAYS;
+        return switch (condition) {
+            case Condition.Absent _ -> Precondition.ABSENT;
+            case Condition.Present _ -> Precondition.PRESENT;
+            case Condition.VersionIs is ->
+                is.version() == 0 ? Precondition.ABSENT : new Precondition.VersionIs(is.version());
+            case Condition.Unchanged is ->
+                new Precondition.Unchanged(
+                        is.version(), is.expiresAt().map(ApiMapping::millis).orElse(0L));
+            case Condition.ValueIs is -> new Precondition.ValueIs(checkValue(is.value()));
+            case Condition.Always _ -> Precondition.ALWAYS;
+        };
     }
 
     public static ExpiryChange toCommand(Expiry expiry) {
         Objects.requireNonNull(expiry, "expiry");
-        if (expiry instanceof Expiry.Keep) {
-            return ExpiryChange.KEEP;
-        } else if (expiry instanceof Expiry.After after) {
-            return new ExpiryChange.After(after.duration().toMillis());
-        } else if (expiry instanceof Expiry.At at) {
-            return new ExpiryChange.At(millis(at.instant()));
-        }
-        return ExpiryChange.NEVER;
+        return switch (expiry) {
+            case Expiry.Keep _ -> ExpiryChange.KEEP;
+            case Expiry.After after -> new ExpiryChange.After(after.duration().toMillis());
+            case Expiry.At at -> new ExpiryChange.At(millis(at.instant()));
+            case Expiry.Never _ -> ExpiryChange.NEVER;
+        };
     }
 
     static long millis(Instant instant) {

@@ -57,7 +57,7 @@ final class DiskWrites {
         if (isWide(footprint)) {
             wide.add(new WideWrite(footprint, proposed));
         }
-        var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
+        var _ = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
                 .whenComplete((result, failure) -> release(() -> {
                     footprint.keys().keySet().forEach(key -> waiting.remove(key, proposed));
                     proposed.complete(true);

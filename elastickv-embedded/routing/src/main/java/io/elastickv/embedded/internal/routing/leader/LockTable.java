@@ -313,19 +313,22 @@ final class LockTable {
     private void decide(LockRequest request) {
         Conflicts.Decision decision =
                 conflicts.decide(request, leader.intents(), leader.nowMillis(), leader.nowNanos());
-        if (decision instanceof Conflicts.WaitFor wait) {
-            request.moveTo(conflicts.waiters);
-            await(request, wait.other().dependents, wait.maxNanos());
-        } else if (decision instanceof Conflicts.WaitForIntent wait && isStuck(wait.transaction())) {
-            park(request);
-            await(request, waitersOf(wait.transaction()), Long.MAX_VALUE);
-        } else if (decision instanceof Conflicts.WaitForIntent wait) {
-            request.moveTo(conflicts.waiters);
-            await(request, waitersOf(wait.transaction()), STUCK_CHECK_NANOS);
-        } else if (decision instanceof Conflicts.Yield yielded) {
-            end(request).yieldTo(yielded.blocker());
-        } else {
-            proceed(request);
+        switch (decision) {
+            case Conflicts.WaitFor wait -> {
+                request.moveTo(conflicts.waiters);
+                await(request, wait.other().dependents, wait.maxNanos());
+            }
+            case Conflicts.WaitForIntent wait
+            when isStuck(wait.transaction()) -> {
+                park(request);
+                await(request, waitersOf(wait.transaction()), Long.MAX_VALUE);
+            }
+            case Conflicts.WaitForIntent wait -> {
+                request.moveTo(conflicts.waiters);
+                await(request, waitersOf(wait.transaction()), STUCK_CHECK_NANOS);
+            }
+            case Conflicts.Yield yielded -> end(request).yieldTo(yielded.blocker());
+            default -> proceed(request);
         }
     }
 

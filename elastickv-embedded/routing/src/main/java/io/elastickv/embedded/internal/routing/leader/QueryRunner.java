@@ -55,7 +55,7 @@ final class QueryRunner {
             if (loaded == null) {
                 answer(work, reply);
             } else {
-                var unused = loaded.whenComplete(
+                var _ = loaded.whenComplete(
                         (result, failure) -> answerOn(group.loop()::executeUnlessEnded, work, reply));
             }
         } else if (!answer(() -> CachedReads.call(work), reply)) {

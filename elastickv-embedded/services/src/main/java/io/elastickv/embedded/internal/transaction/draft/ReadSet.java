@@ -226,7 +226,7 @@ public final class ReadSet {
         local = replica == null ? null : new LocalSlot(replica, slot);
         // If the values exceed the limit, each body fetches only the values that it uses.
         return store.letLeaderCatchUp(slot)
-                .thenCompose(unused -> readPlainly(store, wanted, ReadConsistency.local(), HeapLimits.FREE_BYTES / 8));
+                .thenCompose(_ -> readPlainly(store, wanted, ReadConsistency.local(), HeapLimits.FREE_BYTES / 8));
     }
 
     /**

@@ -272,14 +272,12 @@ public final class Leases {
 
     /** Answers a query. */
     public CoordinationAnswer answer(CoordinationQuery query, long nowMillis) {
-        if (query instanceof CoordinationQuery.News news) {
-            return sessions.news(news);
-        } else if (query instanceof CoordinationQuery.FirstHolder first) {
-            return queries.firstHolder(first.name(), nowMillis);
-        } else if (query instanceof CoordinationQuery.Locks list) {
-            return queries.list(list, nowMillis);
-        }
-        return queries.turn((CoordinationQuery.Turn) query, nowMillis);
+        return switch (query) {
+            case CoordinationQuery.News news -> sessions.news(news);
+            case CoordinationQuery.FirstHolder first -> queries.firstHolder(first.name(), nowMillis);
+            case CoordinationQuery.Locks list -> queries.list(list, nowMillis);
+            case CoordinationQuery.Turn turn -> queries.turn(turn, nowMillis);
+        };
     }
 
     /** Returns whether {@link #dueCommands} has anything to check. May be called from any thread. */

@@ -83,7 +83,7 @@ final class SlotCounters {
         if (at < 0 || at >= size) {
             return;
         }
-        int stripe = (int) Thread.currentThread().getId() & STRIPES - 1;
+        int stripe = (int) Thread.currentThread().threadId() & STRIPES - 1;
         long[] counts = otherReads.getAcquire(stripe);
         if (counts == null) {
             counts = makeStripe(stripe);

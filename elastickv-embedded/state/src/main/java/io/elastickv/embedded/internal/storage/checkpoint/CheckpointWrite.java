@@ -147,7 +147,7 @@ public final class CheckpointWrite {
 
     private void publish() throws IOException {
         completedFiles.sort(Comparator.comparing(CheckpointFile::kind, Comparator.reverseOrder())
-                .thenComparing(written -> written.slots().first()));
+                .thenComparingInt(written -> written.slots().first()));
         CheckpointManifest complete = new CheckpointManifest(
                 inventory.groupId,
                 source.index(),

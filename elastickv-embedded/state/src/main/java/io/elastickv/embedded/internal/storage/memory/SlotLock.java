@@ -50,7 +50,7 @@ final class SlotLock extends AbstractQueuedSynchronizer {
     @Override
     protected boolean tryAcquire(int hold) {
         if (compareAndSetState(0, hold)) {
-            writerId = currentThreadId();
+            writerId = Thread.currentThread().threadId();
             return true;
         }
         if (!isHeldExclusively()) {
@@ -106,11 +106,6 @@ final class SlotLock extends AbstractQueuedSynchronizer {
 
     @Override
     protected boolean isHeldExclusively() {
-        return writerId == currentThreadId();
-    }
-
-    @SuppressWarnings("deprecation") // The replacement, threadId(), requires Java 19.
-    private static long currentThreadId() {
-        return Thread.currentThread().getId();
+        return writerId == Thread.currentThread().threadId();
     }
 }

@@ -44,21 +44,15 @@ class StorageKindTest {
      */
     @Test
     void needsNoFlagsAndWarnsOfNothing() throws Exception {
-        String[] flags = Runtime.version().feature() >= 23
-                ? new String[] {"-ea", "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"}
-                : new String[] {"-ea"};
+        String[] flags = {"-ea", "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"};
         assertThat(startCheckInAJvmWith(flags))
                 .contains("started")
                 .doesNotContain("WARN", "ERROR", "Exception", "opens java.lang");
     }
 
-    /** Older JVMs do not know the flag, which sets this property. */
     @Test
     void reportsThatUnsafeIsDenied() throws Exception {
-        assertThat(startCheckInAJvmWith(
-                        Runtime.version().feature() >= 23
-                                ? "--sun-misc-unsafe-memory-access=deny"
-                                : "-Dsun.misc.unsafe.memory.access=deny"))
+        assertThat(startCheckInAJvmWith("--sun-misc-unsafe-memory-access=deny"))
                 .contains("--sun-misc-unsafe-memory-access=allow", "StorageEngine.HEAP")
                 .doesNotContain("started");
     }

@@ -99,94 +99,107 @@ public final class RaftMessageCodec {
 
     private static void write(RaftMessage message, ByteWriter out) {
         out.putByte(VERSION);
-        if (message instanceof AppendRequest m) {
-            out.putByte(APPEND_REQUEST).putNonNegative(m.term());
-            out.putNonNegative(m.prevIndex());
-            out.putNonNegative(m.prevTerm());
-            out.putNonNegative(m.commitIndex());
-            out.putNonNegative(m.round());
-            List<LogEntry> entries = m.entries();
-            int count = entries.size();
-            out.putNonNegative(count);
-            for (int i = 0; i < count; i++) {
-                LogEntry e = entries.get(i);
-                out.putNonNegative(e.term());
-                out.putByte(e.kind().code());
-                out.putBytes(e.payload());
+        switch (message) {
+            case AppendRequest m -> {
+                out.putByte(APPEND_REQUEST).putNonNegative(m.term());
+                out.putNonNegative(m.prevIndex());
+                out.putNonNegative(m.prevTerm());
+                out.putNonNegative(m.commitIndex());
+                out.putNonNegative(m.round());
+                List<LogEntry> entries = m.entries();
+                int count = entries.size();
+                out.putNonNegative(count);
+                for (int i = 0; i < count; i++) {
+                    LogEntry e = entries.get(i);
+                    out.putNonNegative(e.term());
+                    out.putByte(e.kind().code());
+                    out.putBytes(e.payload());
+                }
             }
-        } else if (message instanceof AppendResponse m) {
-            out.putByte(APPEND_RESPONSE).putNonNegative(m.term());
-            out.putNonNegative(m.round());
-            out.putBoolean(m.matched());
-            out.putNonNegative(m.matchIndex());
-            out.putNonNegative(m.verifiedIndex());
-            out.putNonNegative(m.rejectedIndex());
-            out.putNonNegative(m.rejectHintIndex());
-            out.putNonNegative(m.rejectHintTerm());
-        } else if (message instanceof PreVoteRequest m) {
-            out.putByte(PRE_VOTE_REQUEST).putNonNegative(m.term());
-            out.putNonNegative(m.lastIndex());
-            out.putNonNegative(m.lastTerm());
-        } else if (message instanceof PreVoteResponse m) {
-            out.putByte(PRE_VOTE_RESPONSE).putNonNegative(m.term());
-            out.putNonNegative(m.campaignTerm());
-            out.putBoolean(m.granted());
-            putMore(out, m.forgottenUpToTerm());
-        } else if (message instanceof VoteRequest m) {
-            out.putByte(VOTE_REQUEST).putNonNegative(m.term());
-            out.putNonNegative(m.lastIndex());
-            out.putNonNegative(m.lastTerm());
-            out.putBoolean(m.leadershipTransfer());
-        } else if (message instanceof VoteResponse m) {
-            out.putByte(VOTE_RESPONSE).putNonNegative(m.term());
-            out.putBoolean(m.granted());
-            putMore(out, m.forgottenUpToTerm());
-        } else if (message instanceof TimeoutNow m) {
-            out.putByte(TIMEOUT_NOW).putNonNegative(m.term());
-        } else if (message instanceof ReadIndexRequest m) {
-            out.putByte(READ_INDEX_REQUEST).putNonNegative(m.term());
-            out.putLong(m.context());
-        } else if (message instanceof ReadIndexResponse m) {
-            out.putByte(READ_INDEX_RESPONSE).putNonNegative(m.term());
-            out.putLong(m.context());
-            out.putNonNegative(m.index());
-            out.putNonNegative(m.leaderWallMillis());
-            out.putBoolean(m.accepted());
-            putMore(out, m.releasedIndex());
-        } else if (message instanceof SnapshotRequired m) {
-            out.putByte(SNAPSHOT_REQUIRED).putNonNegative(m.term());
-            out.putNonNegative(m.leastIndex());
-        } else if (message instanceof MemoryLost m) {
-            out.putByte(MEMORY_LOST).putNonNegative(m.term());
-            out.putLong(m.context());
-        } else if (message instanceof RecoverUpTo m) {
-            out.putByte(RECOVER_UP_TO).putNonNegative(m.term());
-            out.putLong(m.context());
-            out.putNonNegative(m.lastIndex());
-        } else if (message instanceof Quiesce m) {
-            out.putByte(QUIESCE).putNonNegative(m.term());
-            out.putNonNegative(m.commitIndex());
-        } else if (message instanceof RaftMessage.CommitNotice m) {
-            out.putByte(COMMIT_NOTICE).putNonNegative(m.term());
-            out.putNonNegative(m.commitIndex())
-                    .putNonNegative(m.releasedIndex())
-                    .putBoolean(m.needsReceipt());
-        } else if (message instanceof RaftMessage.ReceiptRequest m) {
-            out.putByte(RECEIPT_REQUEST).putNonNegative(m.term()).putNonNegative(m.index());
-        } else if (message instanceof RaftMessage.Receipt m) {
-            out.putByte(RECEIPT).putNonNegative(m.term()).putNonNegative(m.index());
-        } else if (message instanceof RaftMessage.LeaseRequest m) {
-            out.putByte(LEASE_REQUEST).putNonNegative(m.term()).putLong(m.request());
-            out.putLong(m.epoch()).putNonNegative(m.configuration());
-        } else if (message instanceof RaftMessage.LeaseGrant m) {
-            out.putByte(LEASE_GRANT).putNonNegative(m.term()).putLong(m.request());
-            out.putNonNegative(m.lastIndex()).putLong(m.wallMillis());
-        } else if (message instanceof RaftMessage.LeaseRevocation m) {
-            out.putByte(LEASE_REVOCATION).putNonNegative(m.term()).putLong(m.request());
-        } else if (message instanceof RaftMessage.LeaseReturn m) {
-            out.putByte(LEASE_RETURN).putNonNegative(m.term()).putLong(m.request());
-        } else {
-            throw new AssertionError(message);
+            case AppendResponse m -> {
+                out.putByte(APPEND_RESPONSE).putNonNegative(m.term());
+                out.putNonNegative(m.round());
+                out.putBoolean(m.matched());
+                out.putNonNegative(m.matchIndex());
+                out.putNonNegative(m.verifiedIndex());
+                out.putNonNegative(m.rejectedIndex());
+                out.putNonNegative(m.rejectHintIndex());
+                out.putNonNegative(m.rejectHintTerm());
+            }
+            case PreVoteRequest m -> {
+                out.putByte(PRE_VOTE_REQUEST).putNonNegative(m.term());
+                out.putNonNegative(m.lastIndex());
+                out.putNonNegative(m.lastTerm());
+            }
+            case PreVoteResponse m -> {
+                out.putByte(PRE_VOTE_RESPONSE).putNonNegative(m.term());
+                out.putNonNegative(m.campaignTerm());
+                out.putBoolean(m.granted());
+                putMore(out, m.forgottenUpToTerm());
+            }
+            case VoteRequest m -> {
+                out.putByte(VOTE_REQUEST).putNonNegative(m.term());
+                out.putNonNegative(m.lastIndex());
+                out.putNonNegative(m.lastTerm());
+                out.putBoolean(m.leadershipTransfer());
+            }
+            case VoteResponse m -> {
+                out.putByte(VOTE_RESPONSE).putNonNegative(m.term());
+                out.putBoolean(m.granted());
+                putMore(out, m.forgottenUpToTerm());
+            }
+            case TimeoutNow m -> out.putByte(TIMEOUT_NOW).putNonNegative(m.term());
+            case ReadIndexRequest m -> {
+                out.putByte(READ_INDEX_REQUEST).putNonNegative(m.term());
+                out.putLong(m.context());
+            }
+            case ReadIndexResponse m -> {
+                out.putByte(READ_INDEX_RESPONSE).putNonNegative(m.term());
+                out.putLong(m.context());
+                out.putNonNegative(m.index());
+                out.putNonNegative(m.leaderWallMillis());
+                out.putBoolean(m.accepted());
+                putMore(out, m.releasedIndex());
+            }
+            case SnapshotRequired m -> {
+                out.putByte(SNAPSHOT_REQUIRED).putNonNegative(m.term());
+                out.putNonNegative(m.leastIndex());
+            }
+            case MemoryLost m -> {
+                out.putByte(MEMORY_LOST).putNonNegative(m.term());
+                out.putLong(m.context());
+            }
+            case RecoverUpTo m -> {
+                out.putByte(RECOVER_UP_TO).putNonNegative(m.term());
+                out.putLong(m.context());
+                out.putNonNegative(m.lastIndex());
+            }
+            case Quiesce m -> {
+                out.putByte(QUIESCE).putNonNegative(m.term());
+                out.putNonNegative(m.commitIndex());
+            }
+            case RaftMessage.CommitNotice m -> {
+                out.putByte(COMMIT_NOTICE).putNonNegative(m.term());
+                out.putNonNegative(m.commitIndex())
+                        .putNonNegative(m.releasedIndex())
+                        .putBoolean(m.needsReceipt());
+            }
+            case RaftMessage.ReceiptRequest m ->
+                out.putByte(RECEIPT_REQUEST).putNonNegative(m.term()).putNonNegative(m.index());
+            case RaftMessage.Receipt m ->
+                out.putByte(RECEIPT).putNonNegative(m.term()).putNonNegative(m.index());
+            case RaftMessage.LeaseRequest m -> {
+                out.putByte(LEASE_REQUEST).putNonNegative(m.term()).putLong(m.request());
+                out.putLong(m.epoch()).putNonNegative(m.configuration());
+            }
+            case RaftMessage.LeaseGrant m -> {
+                out.putByte(LEASE_GRANT).putNonNegative(m.term()).putLong(m.request());
+                out.putNonNegative(m.lastIndex()).putLong(m.wallMillis());
+            }
+            case RaftMessage.LeaseRevocation m ->
+                out.putByte(LEASE_REVOCATION).putNonNegative(m.term()).putLong(m.request());
+            case RaftMessage.LeaseReturn m ->
+                out.putByte(LEASE_RETURN).putNonNegative(m.term()).putLong(m.request());
         }
     }
 
