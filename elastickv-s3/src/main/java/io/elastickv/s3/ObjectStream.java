@@ -30,15 +30,19 @@ final class ObjectStream extends InputStream {
         int count;
         try {
             count = body.read(target, offset, length);
-        } catch (SdkException e) {
-            throw new IOException("The download from the meeting place failed: " + e.getMessage(), e);
+        } catch (SdkException | IOException e) {
+            throw new IOException(endedEarly() + ": " + e.getMessage(), e);
         }
         if (count >= 0) {
             left -= count;
         } else if (left > 0) {
-            throw new EOFException("The download from the meeting place ended " + left + " bytes too early.");
+            throw new EOFException(endedEarly() + ".");
         }
         return count;
+    }
+
+    private String endedEarly() {
+        return "The download from the meeting place ended " + left + " bytes too early";
     }
 
     @Override
