@@ -178,6 +178,9 @@
         <!-- This collector needs the least CPU time. The extended tests and the soak tests use the JVM's default. -->
         <test.collector>-XX:+UseParallelGC</test.collector>
         <test.pageFlags/>
+        <!-- Failsafe would ignore -DskipTests. -->
+        <skipTests>false</skipTests>
+        <skipITs>${skipTests}</skipITs>
         <test.allSeeds>false</test.allSeeds>
         <test.groups/>
         <!-- docs/internals/tests.md describes the levels and tags of the tests. -->
