@@ -105,16 +105,17 @@ class RedisTlsIT {
 
     @ParameterizedTest
     @CsvSource({
-        "none,TLSv1.2,no certificate",
-        "none,TLSv1.3,no certificate",
-        "stranger,TLSv1.2,is not trusted",
-        "stranger,TLSv1.3,is not trusted",
-        "expired,TLSv1.2,has expired",
-        "expired,TLSv1.3,has expired"
+        "none,TLSv1.2,handshake_failure,no certificate",
+        "none,TLSv1.3,certificate,no certificate",
+        "stranger,TLSv1.2,certificate,is not trusted",
+        "stranger,TLSv1.3,certificate,is not trusted",
+        "expired,TLSv1.2,certificate,has expired",
+        "expired,TLSv1.3,certificate,has expired"
     })
-    void bothSidesLearnOfABadClientCertificate(String alias, String protocol, String why) throws Exception {
+    void bothSidesLearnOfABadClientCertificate(String alias, String protocol, String alert, String why)
+            throws Exception {
         RawClient client = connect(start(tls().requireClientCertificates(true)), certificates.context(alias), protocol);
-        assertThatThrownBy(() -> client.inline("PING")).hasMessageContainingAll("fatal alert", "certificate");
+        assertThatThrownBy(() -> client.inline("PING")).hasMessageContainingAll("fatal alert", alert);
         assertThat(warnings.only()).contains(why);
     }
 

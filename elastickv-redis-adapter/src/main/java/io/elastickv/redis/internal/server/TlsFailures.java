@@ -6,7 +6,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.util.Objects;
-import javax.crypto.BadPaddingException;
 import javax.net.ssl.SSLException;
 
 /** Derives the reason for a failed TLS handshake from the JDK's exception. */
@@ -27,10 +26,8 @@ final class TlsFailures {
                 found = Refusal.UNTRUSTED_CERTIFICATE;
             } else if (message.contains("Empty") && message.contains("certificate chain")) {
                 return Refusal.NO_CERTIFICATE;
-            } else if (message.contains("Received fatal alert") || cause instanceof BadPaddingException) {
-                // A BadPaddingException can mean that the client aborted the handshake. An OpenSSL client that aborts a
-                // TLS 1.3 handshake sends its alert unencrypted. The JDK tries to decrypt the alert, fails, and reports
-                // a corrupt record.
+            } else if (message.contains("Received fatal alert") || message.contains("plaintext alert received")) {
+                // An OpenSSL client that aborts a TLS 1.3 handshake sends its alert unencrypted.
                 return Refusal.BROKEN_OFF;
             }
         }
@@ -46,6 +43,6 @@ final class TlsFailures {
             // The exception's message may quote the received bytes, which may contain a password.
             return "not a TLS record";
         }
-        return root instanceof BadPaddingException ? "" : Objects.toString(root.getMessage(), "");
+        return Objects.toString(root.getMessage(), "");
     }
 }
