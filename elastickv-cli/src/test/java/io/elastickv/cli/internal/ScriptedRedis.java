@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import redis.clients.jedis.Protocol;
+import redis.clients.jedis.PushConsumerChainImpl;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.RedisInputStream;
 
@@ -33,7 +34,8 @@ final class ScriptedRedis implements AutoCloseable {
             new Thread(this::serve).start();
             RedisInputStream in = new RedisInputStream(socket.getInputStream());
             while (true) {
-                String command = new String((byte[]) ((List<?>) Protocol.read(in)).get(0), UTF_8);
+                String command =
+                        new String((byte[]) ((List<?>) Protocol.read(in, PushConsumerChainImpl.of())).get(0), UTF_8);
                 String reply = replies.getOrDefault(command, "-ERR unknown command") + "|";
                 socket.getOutputStream().write(reply.replace("|", "\r\n").getBytes(UTF_8));
             }

@@ -43,7 +43,7 @@ final class RedisCluster implements AutoCloseable {
         public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
             return context.getRoot()
                     .getStore(ExtensionContext.Namespace.GLOBAL)
-                    .getOrComputeIfAbsent(RedisCluster.class, type -> new RedisCluster());
+                    .computeIfAbsent(RedisCluster.class, type -> new RedisCluster());
         }
     }
 
