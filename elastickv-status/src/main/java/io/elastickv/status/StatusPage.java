@@ -110,11 +110,13 @@ public final class StatusPage {
 
     /** Returns a pool without permanent threads. Each section occupies at most one thread. */
     private static Executor queryThreads() {
-        return new ThreadPoolExecutor(0, Integer.MAX_VALUE, 5, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-            Thread thread = new Thread(task, "elastickv-status-query");
-            thread.setDaemon(true);
-            return thread;
-        });
+        return new ThreadPoolExecutor(
+                0,
+                Integer.MAX_VALUE,
+                5,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                Thread.ofPlatform().daemon().name("elastickv-status-query").factory());
     }
 
     /**

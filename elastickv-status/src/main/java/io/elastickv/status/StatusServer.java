@@ -41,11 +41,8 @@ public final class StatusServer implements AutoCloseable {
     private final HttpServer server;
     private final InetSocketAddress address;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final ExecutorService threads = Executors.newFixedThreadPool(THREADS, task -> {
-        Thread thread = new Thread(task, "elastickv-status-http");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newFixedThreadPool(
+            THREADS, Thread.ofPlatform().daemon().name("elastickv-status-http").factory());
 
     private StatusServer(StatusPage page, HttpServer server) {
         this.page = page;

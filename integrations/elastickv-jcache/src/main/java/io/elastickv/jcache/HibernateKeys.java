@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.UUID;
@@ -39,13 +39,9 @@ final class HibernateKeys {
                 return key; // Instances of earlier releases share these entries during an upgrade.
             }
         }
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            add(key, encoder, digest);
-            return "sha256:" + HexFormat.of().formatHex(digest.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        MessageDigest digest = Hashes.sha256();
+        add(key, encoder, digest);
+        return "sha256:" + HexFormat.of().formatHex(digest.digest());
     }
 
     private static void add(@Nullable Object part, Function<Object, Bytes> encoder, MessageDigest digest) {

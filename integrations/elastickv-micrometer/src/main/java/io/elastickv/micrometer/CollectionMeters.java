@@ -51,9 +51,7 @@ final class CollectionMeters implements NodeStatistics.Listener {
             return;
         }
         lastQueryNanos = nowNanos;
-        Thread thread = new Thread(this::refresh, "elastickv-metrics-query");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("elastickv-metrics-query").start(this::refresh);
     }
 
     private void refresh() {

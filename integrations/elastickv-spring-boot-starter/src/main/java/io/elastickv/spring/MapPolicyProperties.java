@@ -104,10 +104,11 @@ final class MapPolicyProperties implements AutoCloseable {
     private synchronized void checkOrRetry() {
         // The check opens maps, and so calls this method again.
         if (retries == null && !checking && !check()) {
-            Thread thread = new Thread(this::retry, "elastickv-map-properties");
-            thread.setDaemon(true);
-            retries = thread;
-            thread.start();
+            retries = Thread.ofPlatform()
+                    .daemon()
+                    .name("elastickv-map-properties")
+                    .unstarted(this::retry);
+            retries.start();
         }
     }
 

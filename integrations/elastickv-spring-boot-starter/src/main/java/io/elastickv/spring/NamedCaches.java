@@ -114,9 +114,7 @@ final class NamedCaches<T extends Record, S> implements ChangingSettings<S> {
 
     private void startListing() {
         if (!listing.get() && System.nanoTime() - retryAtNanos >= 0 && listing.compareAndSet(false, true)) {
-            Thread thread = new Thread(this::list, "elastickv-cache-properties");
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("elastickv-cache-properties").start(this::list);
         }
     }
 

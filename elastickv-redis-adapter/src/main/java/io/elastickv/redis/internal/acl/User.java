@@ -2,9 +2,9 @@ package io.elastickv.redis.internal.acl;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.embedded.internal.shared.Hashes;
 import io.elastickv.redis.internal.glob.Glob;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
@@ -101,11 +101,7 @@ public final class User {
     }
 
     static String hash(byte[] password) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Hashes.sha256().digest(password));
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.elastickv.redis.internal.script;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.util.HexFormat;
 
 /** Compiles scripts. The module {@code elastickv-lua} provides the implementation as a service. Thread-safe. */
@@ -16,10 +15,6 @@ public interface ScriptEngine {
 
     /** Returns the SHA-1 digest in lower-case hexadecimal, which is how Redis names a script. */
     static String sha1(byte[] bytes) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bytes));
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this JVM does not provide SHA-1, which Redis scripts need", missing);
-        }
+        return HexFormat.of().formatHex(Hashes.sha1().digest(bytes));
     }
 }

@@ -6,8 +6,7 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -216,11 +215,7 @@ public record Topology(
 
     /** Returns the Redis node ID for a name, which is the name's SHA-1 hash. */
     public static String id(String name) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(name.getBytes(UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform has SHA-1", e);
-        }
+        return HexFormat.of().formatHex(Hashes.sha1().digest(name.getBytes(UTF_8)));
     }
 
     /** Returns the slots that the local node leads or, if the node is reported as a replica, that its master leads. */

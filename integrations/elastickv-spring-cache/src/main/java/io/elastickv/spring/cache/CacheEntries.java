@@ -21,6 +21,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.CallSpans;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
@@ -561,7 +562,7 @@ final class CacheEntries implements BackgroundWrites.Target {
      * failure is thrown.
      */
     private boolean refused(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.cause(failure);
         if (cause instanceof OverloadedException overloaded) {
             memory.refused(overloaded);
             return false;

@@ -2,14 +2,13 @@ package io.elastickv.spring.cache;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.File;
 import java.lang.reflect.Field;
 import java.net.URI;
 import java.nio.charset.Charset;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.ZoneId;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
@@ -130,12 +129,8 @@ final class CacheKeys {
 
     /** Returns a short replacement for a text that is too long for a key of the store. */
     static String digest(String text) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
-            return "sha256:" + HexFormat.of().formatHex(hash);
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("Every Java platform supports SHA-256.", e);
-        }
+        byte[] hash = Hashes.sha256().digest(text.getBytes(UTF_8));
+        return "sha256:" + HexFormat.of().formatHex(hash);
     }
 
     @SuppressWarnings("JavaUtilDate") // Applications use dates as keys.

@@ -59,9 +59,7 @@ final class SessionEvents {
      * this method waits only briefly.
      */
     void start() {
-        Thread thread = new Thread(this::subscribe, "elastickv-session-events-start");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("elastickv-session-events-start").start(this::subscribe);
         awaitSubscription();
     }
 

@@ -15,7 +15,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -158,27 +157,6 @@ public class Environment {
 
     /** Returns a factory of daemon threads, whose names are {@code name} with a number. */
     public static ThreadFactory daemons(String name) {
-        AtomicInteger next = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, name + "-" + next.getAndIncrement());
-            thread.setDaemon(true);
-            return thread;
-        };
-    }
-
-    /** Waits at most {@code millis} for a thread to end. An interrupt does not end the wait, but is preserved. */
-    public static void joinUninterruptibly(Thread thread, long millis) {
-        boolean interrupted = false;
-        long startNanos = System.nanoTime();
-        while (thread.isAlive() && System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(millis)) {
-            try {
-                thread.join(100);
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        return Thread.ofPlatform().daemon().name(name + "-", 0).factory();
     }
 }

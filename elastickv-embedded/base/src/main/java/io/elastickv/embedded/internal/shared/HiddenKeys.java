@@ -7,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.zip.CRC32C;
 
 /**
  * Builds the keys of hidden entries (ADR 0029). Transactions and plain operations read and write a hidden entry like
@@ -159,9 +158,7 @@ public final class HiddenKeys {
 
     /** Returns the checksum that belongs in the last four bytes of a hidden key or a system key. */
     public static int checksum(byte[] key) {
-        CRC32C crc = new CRC32C();
-        crc.update(key, 0, key.length - Integer.BYTES);
-        return (int) crc.getValue();
+        return Hashes.crc32c(key, key.length - Integer.BYTES);
     }
 
     /** Returns the key of the stored value of the Redis setting {@code maxmemory-policy}. */

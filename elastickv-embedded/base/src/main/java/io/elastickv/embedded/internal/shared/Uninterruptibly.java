@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.shared;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,13 @@ public final class Uninterruptibly {
         }
     }
 
+    /** Waits at most {@code millis} for a thread to end. */
+    public static void join(Thread thread, long millis) {
+        await(
+                TimeUnit.MILLISECONDS.toNanos(millis),
+                (nanos, _) -> !thread.isAlive() || thread.join(Duration.ofNanos(nanos)));
+    }
+
     /**
      * Runs a task on a new thread, waits for that thread to end, and rethrows the task's exception. On the caller's
      * thread, an interrupt would close the task's file channels, and end the waits inside other libraries.
@@ -46,10 +54,7 @@ public final class Uninterruptibly {
             task.run(); // A process that has run out of threads must still be able to close its resources.
             return;
         }
-        await(Long.MAX_VALUE, (time, unit) -> {
-            worker.join();
-            return true;
-        });
+        join(worker, Long.MAX_VALUE);
         if (worker.failure instanceof Error error) {
             throw error;
         }

@@ -23,9 +23,10 @@ public final class TransportThreads extends DefaultThreadFactory {
         String plain = role.replace("jgroups", "")
                 .replace("Connection.Receiver", "receive")
                 .replace(' ', '-');
-        Thread thread = new Thread(body, prefix + plain + "-" + counter.incrementAndGet());
-        thread.setDaemon(true);
-        return thread;
+        return Thread.ofPlatform()
+                .daemon()
+                .name(prefix + plain + "-" + counter.incrementAndGet())
+                .unstarted(body);
     }
 
     @Override

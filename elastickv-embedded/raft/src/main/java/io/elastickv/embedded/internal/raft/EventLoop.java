@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.raft;
 
-import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.Slowdown;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.ArrayDeque;
@@ -598,7 +598,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         if (Thread.currentThread() == thread || !thread.isAlive()) {
             return;
         }
-        Environment.joinUninterruptibly(thread, 5_000);
+        Uninterruptibly.join(thread, 5_000);
         if (thread.isAlive()) {
             LOG.warn(
                     "event loop {} did not stop within 5 s; a thread dump shows where it is blocked", thread.getName());

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.eviction;
 
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.util.function.LongSupplier;
-import java.util.zip.CRC32C;
 
 /**
  * Remembers approximately when the clients of this node last used each key, in a table of fixed size. Thread-safe.
@@ -42,9 +42,7 @@ final class RecentUses {
 
     /** Returns the hash by which all nodes identify a key. */
     static int hash(byte[] key) {
-        CRC32C crc = new CRC32C();
-        crc.update(key, 0, key.length);
-        return (int) crc.getValue();
+        return Hashes.crc32c(key);
     }
 
     void touch(int hash) {

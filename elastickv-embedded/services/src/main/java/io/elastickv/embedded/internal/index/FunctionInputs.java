@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.index;
 
 import io.elastickv.embedded.internal.index.ClassCode.Reference;
 import io.elastickv.embedded.internal.index.ClassCode.Use;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Serializable;
@@ -405,8 +406,7 @@ final class FunctionInputs {
                     throw new Unknown("calls the generated class " + type.getName());
                 }
                 byte[] file = in.readAllBytes();
-                code = new Code(
-                        HexFormat.of().formatHex(FunctionVersion.newDigest().digest(file)), ClassCode.methodsOf(file));
+                code = new Code(HexFormat.of().formatHex(Hashes.sha256().digest(file)), ClassCode.methodsOf(file));
             }
             CODE.get(functionClass).put(name, code);
         }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.Codec;
 import io.elastickv.api.MapIndex;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.ObjectOutputStream;
@@ -17,7 +18,6 @@ import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ final class FunctionVersion extends ObjectOutputStream {
     }
 
     static Version of(MapIndex.Extractor<?, ?> function, boolean multiple, Codec<?> values, Codec<?> terms) {
-        MessageDigest digest = newDigest();
+        MessageDigest digest = Hashes.sha256();
         digest.update((byte) (multiple ? 1 : 0));
         String stated = function.version();
         if (stated != null) {
@@ -215,7 +215,7 @@ final class FunctionVersion extends ObjectOutputStream {
     private static Classes hashOfClasses(ClassLoader loader, Set<String> roots) {
         Set<String> organizations =
                 roots.stream().map(FunctionVersion::organizationOf).collect(Collectors.toSet());
-        MessageDigest digest = newDigest();
+        MessageDigest digest = Hashes.sha256();
         Set<String> seen = new HashSet<>();
         String unreadable = null;
         Queue<String> names = new ArrayDeque<>(roots);
@@ -246,13 +246,5 @@ final class FunctionVersion extends ObjectOutputStream {
         int first = className.indexOf('/');
         boolean isDomain = first == 2 || className.matches("(com|org|net|dev)/.*");
         return className.substring(0, Math.max(0, Math.max(first, isDomain ? className.indexOf('/', first + 1) : 0)));
-    }
-
-    static MessageDigest newDigest() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform must support SHA-256", e);
-        }
     }
 }

@@ -5,6 +5,7 @@ import io.elastickv.api.FencedLock;
 import io.elastickv.api.Grant;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.lock.ThreadHolds.Hold;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -58,20 +59,7 @@ final class ThreadLock implements FencedLock {
     }
 
     private boolean uninterruptibly(long waitNanos) {
-        boolean interrupted = false;
-        try {
-            while (true) {
-                try {
-                    return acquire(wanted, waitNanos);
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        return Uninterruptibly.await(waitNanos, (_, _) -> acquire(wanted, waitNanos));
     }
 
     private boolean acquire(Wanted request, long waitNanos) throws InterruptedException {

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.map.MapPolicies.Change;
 import io.elastickv.embedded.internal.shared.BorrowedPolicies;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.Hashes;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.transport.ReachableNodes;
 import io.elastickv.embedded.internal.transport.RpcMethod;
@@ -27,7 +28,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 
 /** Changes the stored {@link PolicyTable}, and keeps the {@link MapPolicies} of all nodes up to date. Thread-safe. */
 public final class PolicyUpdates implements BorrowedPolicies {
@@ -214,8 +214,7 @@ public final class PolicyUpdates implements BorrowedPolicies {
     }
 
     private byte[] checksum() {
-        CRC32C crc = new CRC32C();
-        crc.update(UnsafeBytes.array(Objects.requireNonNullElse(policies.table(), Bytes.empty())));
-        return ByteWriter.encode(out -> out.putByte(CHECKSUM).putInt((int) crc.getValue()));
+        return ByteWriter.encode(out -> out.putByte(CHECKSUM)
+                .putInt(Hashes.crc32c(UnsafeBytes.array(Objects.requireNonNullElse(policies.table(), Bytes.empty())))));
     }
 }

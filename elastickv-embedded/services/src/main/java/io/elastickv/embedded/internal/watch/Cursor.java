@@ -5,11 +5,11 @@ import io.elastickv.api.WatchCursor;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.field.CursorRange;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * Records, for each slot that a watch covers, how far the subscriber has read the slot's changes. The text form is the
@@ -63,11 +63,9 @@ public record Cursor(String clusterId, long watch, List<CursorRange> ranges) imp
                 .putLong(watch)
                 .putVarint(ranges.size())
                 .putEach(ranges, out::put));
-        CRC32C checksum = new CRC32C();
-        checksum.update(fields);
         return Base64.getUrlEncoder()
                 .withoutPadding()
-                .encodeToString(ByteWriter.encode(out -> out.putRaw(fields).putInt((int) checksum.getValue())));
+                .encodeToString(ByteWriter.encode(out -> out.putRaw(fields).putInt(Hashes.crc32c(fields))));
     }
 
     static Cursor parse(String text) {

@@ -18,10 +18,10 @@ import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.raft.ReadLease;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
+import io.elastickv.embedded.internal.shared.Hashes;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.List;
 import java.util.function.IntToLongFunction;
-import java.util.zip.CRC32C;
 
 /**
  * Names the parts of a shard that a command may change and that a query reads, so that a read under a lease waits only
@@ -96,9 +96,7 @@ public final class ChangedParts implements KeyUse.Lookups {
     /** Returns the part that a command marks if the command names the key. All releases must agree on parts. */
     public static int partOf(byte[] key) {
         // Arrays.hashCode gives about ten numeric keys the same value.
-        CRC32C hash = new CRC32C();
-        hash.update(key);
-        return (int) hash.getValue();
+        return Hashes.crc32c(key);
     }
 
     private static int rangesOf(int slot) {

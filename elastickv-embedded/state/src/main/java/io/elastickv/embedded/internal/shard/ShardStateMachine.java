@@ -379,9 +379,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     private void inBackground(Runnable command) {
-        Thread thread = new Thread(command, "elastickv-shard-" + shardId + "-free");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform()
+                .daemon()
+                .name("elastickv-shard-" + shardId + "-free")
+                .start(command);
     }
 
     /** Like {@link #install(LoadedState)}, but frees the old state on {@code background}. */

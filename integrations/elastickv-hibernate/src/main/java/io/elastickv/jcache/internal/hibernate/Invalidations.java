@@ -168,10 +168,10 @@ final class Invalidations {
             pendingCount++;
         }
         if (recovery == null) {
-            Thread thread = new Thread(this::recover, "elastickv-" + node.name() + "-hibernate");
-            thread.setDaemon(true);
-            thread.start();
-            recovery = thread;
+            recovery = Thread.ofPlatform()
+                    .daemon()
+                    .name("elastickv-" + node.name() + "-hibernate")
+                    .start(this::recover);
         }
     }
 

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.lifecycle.disposable;
 
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
+import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -300,29 +301,18 @@ public final class InstanceDirectory {
     }
 
     private static void empty(Path directory) throws IOException {
-        delete(directory.resolve(LocalBackups.DIRECTORY));
+        FileTrees.delete(directory.resolve(LocalBackups.DIRECTORY));
         for (String name : NodeDirectory.contents()) {
-            delete(directory.resolve(name));
+            FileTrees.delete(directory.resolve(name));
         }
     }
 
     static void deleteQuietly(Path tree) {
         try {
-            delete(tree);
+            FileTrees.delete(tree);
         } catch (IOException e) {
             logFailure("delete", tree, e);
         }
-    }
-
-    private static void delete(Path tree) throws IOException {
-        if (Files.isDirectory(tree, LinkOption.NOFOLLOW_LINKS)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(tree)) {
-                for (Path entry : entries) {
-                    delete(entry);
-                }
-            }
-        }
-        Files.deleteIfExists(tree);
     }
 
     private static void logFailure(String action, Path path, Exception e) {

@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -424,17 +422,11 @@ public final class ClusterLayout {
     }
 
     private static String crc(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(UTF_8));
-        return HexFormat.of().toHexDigits((int) crc.getValue());
+        return HexFormat.of().toHexDigits(Hashes.crc32c(text.getBytes(UTF_8)));
     }
 
     private static byte[] digest(String text) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
-            return Arrays.copyOf(hash, 16);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        byte[] hash = Hashes.sha256().digest(text.getBytes(UTF_8));
+        return Arrays.copyOf(hash, 16);
     }
 }

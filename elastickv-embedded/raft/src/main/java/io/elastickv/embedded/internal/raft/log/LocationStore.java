@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -135,9 +135,7 @@ final class LocationStore {
     }
 
     private static int checksum(long handle, byte[] locations) {
-        CRC32C crc = new CRC32C();
-        crc.update(locations);
-        return (int) crc.getValue() ^ Long.hashCode(handle);
+        return Hashes.crc32c(locations) ^ Long.hashCode(handle);
     }
 
     /** Moves the oldest pages to the file if too many pages are on the heap. */

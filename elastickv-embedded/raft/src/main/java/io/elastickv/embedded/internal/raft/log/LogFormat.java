@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
@@ -154,7 +155,7 @@ public final class LogFormat {
         block.putLong(32, header.previousEnd);
         block.putLong(40, header.previousSalt);
         block.putLong(48, header.start);
-        block.putInt(60, crc(crc, block, 0, 60));
+        block.putInt(60, Hashes.crc32c(crc, block, 0, 60));
     }
 
     /**
@@ -165,7 +166,7 @@ public final class LogFormat {
     public static @Nullable SegmentHeader segmentHeader(ByteBuffer block, Path file, CRC32C crc) {
         if (block.limit() < SEGMENT_HEADER_USED
                 || block.getLong(0) != SEGMENT_MAGIC
-                || block.getInt(60) != crc(crc, block, 0, 60)) {
+                || block.getInt(60) != Hashes.crc32c(crc, block, 0, 60)) {
             return null;
         }
         int version = block.getInt(8);
@@ -192,7 +193,7 @@ public final class LogFormat {
         target.putLong(offset);
         target.putLong(segment.salt);
         target.putInt(records);
-        target.putInt(crc(crc, target, start, 36));
+        target.putInt(Hashes.crc32c(crc, target, start, 36));
     }
 
     /**
@@ -202,7 +203,7 @@ public final class LogFormat {
         return buffer.getInt(index) == FRAME_MAGIC
                 && buffer.getLong(index + 8) == sequence
                 && buffer.getLong(index + 16) == offset
-                && buffer.getInt(index + 36) == crc(crc, buffer, index, 36)
+                && buffer.getInt(index + 36) == Hashes.crc32c(crc, buffer, index, 36)
                 && buffer.getInt(index + 4) >= 0
                 && buffer.getInt(index + 4) % ALIGNMENT == 0;
     }
@@ -222,11 +223,5 @@ public final class LogFormat {
      */
     public static int recordMask(long salt) {
         return Long.hashCode(salt);
-    }
-
-    static int crc(CRC32C crc, ByteBuffer buffer, int from, int length) {
-        crc.reset();
-        crc.update(buffer.duplicate().limit(from + length).position(from));
-        return (int) crc.getValue();
     }
 }

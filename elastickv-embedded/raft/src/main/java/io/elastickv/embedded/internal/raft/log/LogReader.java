@@ -65,8 +65,10 @@ final class LogReader {
 
     private ExecutorService executor() {
         return new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread reader = new Thread(task, "elastickv-" + options.nodeName() + "-log-reader");
-            reader.setDaemon(true);
+            Thread reader = Thread.ofPlatform()
+                    .daemon()
+                    .name("elastickv-" + options.nodeName() + "-log-reader")
+                    .unstarted(task);
             thread = reader;
             return reader;
         });

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.raft.log;
 
-import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -258,7 +258,7 @@ final class LogWriter implements Runnable {
         }
         // The caller waits even if it is interrupted, because the writer thread must have stopped before the log's
         // directory is opened again.
-        Environment.joinUninterruptibly(thread, CLOSE_MILLIS);
+        Uninterruptibly.join(thread, CLOSE_MILLIS);
         if (thread.isAlive()) {
             LOG.warn("thread {} has not stopped because it is still waiting for the disk", thread.getName());
         }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -12,7 +13,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.zip.CRC32C;
 
 /**
  * Reads and writes the small text files in a node's data directory. A file starts with the line {@code kind version}
@@ -109,9 +109,7 @@ public final class CheckedText {
     }
 
     private static String crc(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(ISO_8859_1));
-        return HexFormat.of().toHexDigits((int) crc.getValue());
+        return HexFormat.of().toHexDigits(Hashes.crc32c(text.getBytes(ISO_8859_1)));
     }
 
     /**

@@ -150,7 +150,7 @@ public abstract class DataDirectory implements AutoCloseable {
             }
             return opener.open(lock);
         } catch (IOException e) {
-            closeQuietly(lock);
+            NodeDisk.closeQuietly(lock);
             throw new IllegalStateException(
                     "dataDirectory = " + directory + ": cannot be used ("
                             + (e instanceof AccessDeniedException ? "no permission" : e.toString())
@@ -160,7 +160,7 @@ public abstract class DataDirectory implements AutoCloseable {
                                     : FileErrors.advice(e).orElse(WRITABLE)),
                     e);
         } catch (RuntimeException | Error e) {
-            closeQuietly(lock);
+            NodeDisk.closeQuietly(lock);
             throw e;
         }
     }
@@ -389,16 +389,6 @@ public abstract class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             String advice = FileErrors.advice(e).map(step -> ". " + step).orElse("");
             throw new UncheckedIOException("file " + directory.resolve(file) + ": cannot be written" + advice, e);
-        }
-    }
-
-    private static void closeQuietly(@Nullable DirectoryLock lock) {
-        if (lock != null) {
-            try {
-                lock.close();
-            } catch (IOException e) {
-                // The caller throws the original exception, which is more informative.
-            }
         }
     }
 

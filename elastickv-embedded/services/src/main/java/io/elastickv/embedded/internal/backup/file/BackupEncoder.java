@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup.file;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.embedded.internal.backup.file.BackupFormat.BlockHeader;
 import io.elastickv.embedded.internal.backup.file.BackupFormat.Header;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -47,7 +48,7 @@ public final class BackupEncoder {
         end.putLong(entries).putLong(payloadBytes).putInt(cuts.size());
         cuts.forEach(cut -> BackupFormat.putCut(end, cut));
         end.flip();
-        return encode(BackupFormat.TYPE_END, -1, 0, BackupFormat.crc(crc, end, 0, end.limit()), end);
+        return encode(BackupFormat.TYPE_END, -1, 0, Hashes.crc32c(crc, end, 0, end.limit()), end);
     }
 
     private List<ByteBuffer> encode(int type, int shard, int count, int payloadCrc, ByteBuffer payload) {

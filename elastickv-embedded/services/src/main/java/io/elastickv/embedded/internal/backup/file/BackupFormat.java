@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup.file;
 
 import io.elastickv.api.Limits;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.zip.CRC32C;
@@ -75,7 +76,7 @@ public final class BackupFormat {
                 .putLong(header.salt)
                 .putInt(header.shards)
                 .putLong(0)
-                .putInt(crc(crc, target, start, HEADER_BYTES - 4));
+                .putInt(Hashes.crc32c(crc, target, start, HEADER_BYTES - 4));
     }
 
     /** Decodes the file header at the start of {@code source}. The caller must have checked the CRC. */
@@ -96,7 +97,7 @@ public final class BackupFormat {
                 .putInt(header.entries)
                 .putInt(header.payloadBytes)
                 .putInt(header.payloadCrc)
-                .putInt(crc(crc, target, start, BLOCK_HEADER_BYTES - 4));
+                .putInt(Hashes.crc32c(crc, target, start, BLOCK_HEADER_BYTES - 4));
     }
 
     /** Decodes the block header at the start of {@code source}. The caller must have checked the CRC. */
@@ -128,11 +129,5 @@ public final class BackupFormat {
                 source.getLong(),
                 source.getLong(),
                 source.getLong());
-    }
-
-    static int crc(CRC32C crc, ByteBuffer buffer, int from, int length) {
-        crc.reset();
-        crc.update(buffer.duplicate().limit(from + length).position(from));
-        return (int) crc.getValue();
     }
 }

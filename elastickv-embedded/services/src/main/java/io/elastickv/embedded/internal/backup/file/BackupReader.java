@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.backup.file.BackupFormat.BlockHeader;
 import io.elastickv.embedded.internal.backup.file.BackupFormat.Header;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -125,7 +126,7 @@ final class BackupReader implements AutoCloseable {
         if (bytes.getLong(0) != BackupFormat.MAGIC) {
             throw damaged(0, "the file is not a backup because it does not start with the magic number");
         }
-        if (bytes.getInt(60) != BackupFormat.crc(crc, bytes, 0, 60)) {
+        if (bytes.getInt(60) != Hashes.crc32c(crc, bytes, 0, 60)) {
             throw damaged(0, "the header does not match its checksum");
         }
         int version = bytes.getInt(8);
@@ -151,7 +152,7 @@ final class BackupReader implements AutoCloseable {
         }
         ByteBuffer bytes = readBytes(BackupFormat.BLOCK_HEADER_BYTES);
         if (bytes.getInt(0) != BackupFormat.BLOCK_MAGIC
-                || bytes.getInt(40) != BackupFormat.crc(crc, bytes, 0, BackupFormat.BLOCK_HEADER_BYTES - 4)) {
+                || bytes.getInt(40) != Hashes.crc32c(crc, bytes, 0, BackupFormat.BLOCK_HEADER_BYTES - 4)) {
             throw damaged(at, "the header of block " + number + " does not match its checksum");
         }
         BlockHeader block = BackupFormat.blockHeader(bytes);
@@ -215,7 +216,7 @@ final class BackupReader implements AutoCloseable {
     private ByteBuffer readChecked(int length, int expectedCrc, String what) {
         long at = position;
         ByteBuffer bytes = readBytes(length);
-        if (BackupFormat.crc(crc, bytes, 0, length) != expectedCrc) {
+        if (Hashes.crc32c(crc, bytes, 0, length) != expectedCrc) {
             throw damaged(
                     at,
                     what + " does not match its checksum: the damage is in the " + length

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup.file;
 
 import io.elastickv.api.Limits;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -30,7 +31,7 @@ public record EntryBlock(int entries, int crc, ByteBuffer payload) {
 
     /** Returns whether the payload matches the CRC. */
     public boolean isIntact() {
-        return crc == BackupFormat.crc(new CRC32C(), payload, 0, payload.limit());
+        return crc == Hashes.crc32c(new CRC32C(), payload, 0, payload.limit());
     }
 
     /**
@@ -158,7 +159,7 @@ public record EntryBlock(int entries, int crc, ByteBuffer payload) {
             ByteBuffer done = payload.flip();
             EntryBlock block = new EntryBlock(
                     entries,
-                    BackupFormat.crc(crc, done, 0, done.limit()),
+                    Hashes.crc32c(crc, done, 0, done.limit()),
                     done.slice().asReadOnlyBuffer());
             payload = ByteBuffer.allocate(BackupFormat.BLOCK_TARGET_BYTES + (4 << 10));
             entries = 0;

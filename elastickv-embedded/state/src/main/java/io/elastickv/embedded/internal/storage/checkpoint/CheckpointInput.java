@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 
 import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -57,7 +58,7 @@ public final class CheckpointInput {
                     "unsupported format version " + Integer.toUnsignedString(version) + "; the supported version is "
                             + CheckpointFormat.VERSION);
         }
-        if ((int) CheckpointFormat.INT.get(block, crcAt) != CheckpointManifest.crc(block, crcAt)) {
+        if ((int) CheckpointFormat.INT.get(block, crcAt) != Hashes.crc32c(block, crcAt)) {
             throw damagedAt(crcAt, "the checksum of the header is wrong");
         }
         ByteBuffer wanted = ByteBuffer.wrap(CheckpointOutput.header(

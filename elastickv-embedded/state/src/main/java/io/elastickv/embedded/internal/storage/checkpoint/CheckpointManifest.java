@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -197,7 +197,7 @@ public record CheckpointManifest(
             out.putLong(file.lastChange()).putLong(file.keys());
             out.putLong(file.keyBytes()).putLong(file.valueBytes());
         }
-        out.putInt(crc(out.array(), size - Integer.BYTES));
+        out.putInt(Hashes.crc32c(out.array(), size - Integer.BYTES));
         return out.array();
     }
 
@@ -245,7 +245,7 @@ public record CheckpointManifest(
             throw new MalformedCheckpointException(0, "the file is not a checkpoint manifest");
         }
         int crcOffset = bytes.length - Integer.BYTES;
-        boolean checksumMatches = in.getInt(crcOffset) == crc(bytes, crcOffset);
+        boolean checksumMatches = in.getInt(crcOffset) == Hashes.crc32c(bytes, crcOffset);
         int version = in.getInt();
         if (version < CheckpointFormat.VERSION || version > DATABASE_VERSION) {
             throw new MalformedCheckpointException(
@@ -356,11 +356,5 @@ public record CheckpointManifest(
             }
         }
         throw new IllegalArgumentException("unknown file kind " + code);
-    }
-
-    static int crc(byte[] bytes, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 
 import io.elastickv.embedded.internal.codec.Varints;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
+import io.elastickv.embedded.internal.shared.Hashes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -47,7 +48,7 @@ public final class CheckpointOutput implements EntrySink {
         header.putInt(group).putLong(index).putLong(lastChange);
         header.putShort((short) slots.first()).putShort((short) slots.last());
         header.position(CheckpointFormat.FILE_HEADER_BYTES - Integer.BYTES);
-        header.putInt(CheckpointManifest.crc(header.array(), header.position()));
+        header.putInt(Hashes.crc32c(header.array(), header.position()));
         return header.array();
     }
 

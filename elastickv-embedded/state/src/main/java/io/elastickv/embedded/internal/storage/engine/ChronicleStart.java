@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.storage.engine;
 
-import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.concurrent.atomic.AtomicReference;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import net.openhft.chronicle.core.shutdown.PriorityHook;
@@ -51,7 +51,7 @@ final class ChronicleStart {
         thread.setContextClassLoader(ChronicleStart.class.getClassLoader());
         thread.setUncaughtExceptionHandler((failed, e) -> failure.set(e));
         thread.start();
-        Environment.joinUninterruptibly(thread, Long.MAX_VALUE);
+        Uninterruptibly.join(thread, Long.MAX_VALUE);
         if (failure.get() instanceof RuntimeException e) {
             throw e;
         }

@@ -17,11 +17,10 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
 import io.elastickv.embedded.internal.servicestate.Waiters;
+import io.elastickv.embedded.internal.shared.Hashes;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.Message;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -130,13 +129,8 @@ public final class Feeds implements HistoryCommand.Handler {
 
     /** Returns the ID of the watch on the given keys. Thread-safe. */
     public static UUID idOf(KeySelector keys) {
-        try {
-            ByteBuffer hash =
-                    ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(ByteWriter.encode(keys)));
-            return new UUID(hash.getLong(), hash.getLong());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is missing, although every Java platform must provide it", e);
-        }
+        ByteBuffer hash = ByteBuffer.wrap(Hashes.sha256().digest(ByteWriter.encode(keys)));
+        return new UUID(hash.getLong(), hash.getLong());
     }
 
     private Feed feedOf(KeySelector keys) {
