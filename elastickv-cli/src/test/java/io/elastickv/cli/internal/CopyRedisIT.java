@@ -97,6 +97,7 @@ class CopyRedisIT {
         return new Connection(
                 new HostAndPort("127.0.0.1", toPort),
                 DefaultJedisClientConfig.builder()
+                        .serverDefaultProtocol()
                         .password(password)
                         .timeoutMillis((int) PATIENCE.toMillis())
                         .build());
