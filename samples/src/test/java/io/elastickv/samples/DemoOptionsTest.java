@@ -83,6 +83,7 @@ class DemoOptionsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             value = {
                 "--seeds a:1|--seeds needs --node",
                 "--join a:1|--join needs --node",
