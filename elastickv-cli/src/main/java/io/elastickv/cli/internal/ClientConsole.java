@@ -12,6 +12,8 @@ import org.jline.reader.UserInterruptException;
 import org.jline.reader.impl.completer.StringsCompleter;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
+import org.jline.terminal.spi.SystemStream;
+import org.jline.terminal.spi.TerminalProvider;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -52,7 +54,7 @@ final class ClientConsole {
     @SuppressWarnings("ReferenceEquality")
     int run(InputStream in) {
         session.output().keepFormat();
-        try (Terminal terminal = in == System.in ? terminal() : null) {
+        try (Terminal terminal = in == System.in && inputIsTerminal() ? terminal() : null) {
             if (terminal == null) {
                 readPlainly(in);
             } else {
@@ -64,7 +66,16 @@ final class ClientConsole {
         return lastCode;
     }
 
-    /** Returns the terminal that is connected to standard input, or null if standard input is not a terminal. */
+    /** JLine would also open a terminal that only receives the output, and discard the piped commands. */
+    private static boolean inputIsTerminal() {
+        try {
+            return TerminalProvider.load("ffm").isSystemStream(SystemStream.Input);
+        } catch (IOException e) {
+            return System.console() != null; // The JVM permits no native access.
+        }
+    }
+
+    /** Returns the terminal that is connected to standard input, or null if JLine cannot use the terminal. */
     private static @Nullable Terminal terminal() throws IOException {
         try {
             return TerminalBuilder.builder()
@@ -73,7 +84,7 @@ final class ClientConsole {
                     .dumb(false)
                     .build();
         } catch (IllegalStateException e) {
-            return null; // Standard input is a pipe or a file.
+            return null; // The output is redirected.
         }
     }
 

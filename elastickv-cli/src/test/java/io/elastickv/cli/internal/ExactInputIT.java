@@ -3,6 +3,7 @@ package io.elastickv.cli.internal;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -27,6 +29,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -96,6 +100,35 @@ class ExactInputIT {
         run(ExitCode.OK, script.getBytes(Charset.forName(encoding)));
         assertThat(stored(encoding)).contains("C:\\Größe\\new");
         assertThat(stored("日本" + encoding)).contains("a b");
+    }
+
+    /** The program {@code script} connects standard output to a terminal, as in an interactive shell. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void pipedCommandsRunWhileTheOutputIsATerminal() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "script is not installed");
+        ProcessBuilder builder = new ProcessBuilder(
+                "/usr/bin/script",
+                "-qec",
+                "echo 'put from-pipe value' | \"$JAVA\" -jar \"$JAR\" \"@$OPTIONS\"",
+                "/dev/null");
+        builder.environment()
+                .putAll(Map.of(
+                        "JAVA",
+                                Path.of(System.getProperty("java.home"), "bin", "java")
+                                        .toString(),
+                        "JAR", JarConsole.BUILT_JAR.toString(),
+                        "OPTIONS", options.toString(),
+                        "SHELL", "/bin/sh",
+                        "TERM", "xterm"));
+        Process process = builder.redirectErrorStream(true).start();
+        try {
+            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            assertThat(process.waitFor()).as(output).isZero();
+            assertThat(stored("from-pipe")).as(output).contains("value");
+        } finally {
+            process.destroyForcibly();
+        }
     }
 
     @Test
