@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.command.field;
 
-import io.elastickv.embedded.internal.shared.Hashes;
+import java.util.zip.CRC32C;
 
 /**
  * A position in the scan order. Keys are ordered by slot and then by a hash of the key, so the order is the same on
@@ -67,6 +67,8 @@ public record ScanPosition(int slot, int hash, int scanId) {
 
     /** Returns the hash that orders keys within a slot, which is the upper 24 bits of the key's CRC32C. */
     public static int hash(byte[] key) {
-        return Hashes.crc32c(key) >>> 8;
+        CRC32C crc = new CRC32C();
+        crc.update(key, 0, key.length);
+        return (int) (crc.getValue() >>> 8);
     }
 }
