@@ -152,7 +152,7 @@
              records that hold them are never compared. MixedMutabilityReturnType is off, because callers do not
              change a returned collection, so List.of() may stand for an empty result. IfChainToSwitch is off, because
              its suggestions throw an exception for a null that the chain accepts. RefactorSwitch is off, because it
-             objects to line breaks that the formatter requires. -->
+             removes the comments of a case. -->
         <errorprone.flags>-Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF</errorprone.flags>
         <!-- The profile "checks" turns these checks on. -->
         <spotless.phase>none</spotless.phase>

@@ -65,7 +65,7 @@ class ReadmeTest {
         return matcher.group(1);
     }
 
-    /** Returns the flags listed in the section "JVM flags". Older JVMs neither know nor need them. */
+    /** Returns the flags listed in the section "JVM flags". */
     private static List<String> flags() throws IOException {
         String page = page("docs/guide/embedding.md");
         int start = page.indexOf("## JVM flags");

@@ -151,13 +151,19 @@ final class ReplicaSteps extends Steps {
         Answer answer = recordAnswer(actions.removeReplica(task.shard(), node, 0));
         String why = at.note();
         return switch (answer.state()) {
-            case DONE ->
-                context.isDisposable(node)
+            case DONE -> {
+                // This step rolls back an attempt to add a replica, and the replica is now not in the group. However,
+                // an earlier request to add it may still be in flight, and could bring the replica back. Requests are
+                // assumed to arrive within the setting settleMillis, so wait that long before declaring the rollback
+                // complete. A hand-over cannot wait that long for the shard, so for a disposable node, only the node's
+                // release waits (see DriverContext.whyNotEmpty).
+                yield context.isDisposable(node)
                                 || (attempt.hasSettled(context)
                                         && context.now() - context.period().seenSince(operation)
                                                 >= context.settings().settleMillis())
                         ? StepResult.undone(why, this::stampFailure)
                         : StepResult.STAY;
+            }
             case REFUSED ->
                 StepResult.failed(
                         why + "; the operation could not be rolled back, because the request to remove the newly"

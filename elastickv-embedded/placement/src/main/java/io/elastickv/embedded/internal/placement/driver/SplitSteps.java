@@ -193,12 +193,16 @@ final class SplitSteps extends Steps {
         Answer answer = recordAnswer(actions.transfer(subject.id(), leader));
         return switch (answer.state()) {
             case DONE -> StepResult.done("", edit -> edit.update(subject.id(), shard -> shard.preferring(leader)));
-            case REFUSED ->
-                attempt.hasStalled(context.settings().settleMillis(), context.now())
+            case REFUSED -> {
+                // The node that should lead the new shard has refused the leadership. The node may simply not have
+                // applied the split yet, and so have no replica of the new shard. Retry for a limited time, and then
+                // finish the split without transferring the leadership.
+                yield attempt.hasStalled(context.settings().settleMillis(), context.now())
                         ? StepResult.done(
                                 "the shard is split, but the leadership was not transferred: " + answer.text(),
                                 edit -> {})
                         : StepResult.STAY;
+            }
             default -> StepResult.STAY;
         };
     }
