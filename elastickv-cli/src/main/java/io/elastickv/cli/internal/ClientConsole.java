@@ -67,6 +67,7 @@ final class ClientConsole {
     }
 
     /** JLine would also open a terminal that only receives the output, and discard the piped commands. */
+    @SuppressWarnings("SystemConsoleNull") // Only Java 22 to 24 return a console without a terminal.
     private static boolean inputIsTerminal() {
         try {
             return TerminalProvider.load("ffm").isSystemStream(SystemStream.Input);
