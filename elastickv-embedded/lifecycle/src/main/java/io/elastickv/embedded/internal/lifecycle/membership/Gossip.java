@@ -255,9 +255,9 @@ public final class Gossip {
         if (!status.storageless() && status.clockMillis() != NodeStatus.NO_CLOCK) {
             clock.recordTime(from, status.clockMillis());
         }
-        // A node that waits in the meeting place may be hearing a cluster that is about to end.
+        // A node that has not entered a cluster hears every cluster, including one that the node will not enter.
         // A dismissed node may have revisions that the cluster has given up.
-        if ((!config.meets() || identities.layout() != null) && !peers.isDismissed(from)) {
+        if (identities.layout() != null && !peers.isDismissed(from)) {
             catalog.heard(from, status.catalogRevision());
         }
         if (router.table() == null) {

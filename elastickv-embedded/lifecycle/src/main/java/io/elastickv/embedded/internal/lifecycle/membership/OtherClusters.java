@@ -18,6 +18,7 @@ import io.elastickv.embedded.internal.transport.TransportException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -48,8 +49,11 @@ public final class OtherClusters {
     private static final long NEW_CLUSTER_NANOS = 60_000_000_000L;
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
     private static final RpcMethod<Hello> HELLO = new RpcMethod<>(RpcMethods.HELLO, TIMEOUT_NANOS, Hello::decode);
-    private static final RpcMethod<NodeStatus> STATUS =
-            new RpcMethod<>(RpcMethods.NODE_STATUS, TIMEOUT_NANOS, NodeStatus::decode);
+    /** A node that has nothing new to report sends an empty answer. */
+    private static final RpcMethod<Optional<NodeStatus>> STATUS = new RpcMethod<>(
+            RpcMethods.NODE_STATUS,
+            TIMEOUT_NANOS,
+            answer -> answer.hasRemaining() ? Optional.of(NodeStatus.decode(answer)) : Optional.empty());
 
     private final NodeConfig config;
     private final NodeDirectory directory;
@@ -216,12 +220,13 @@ public final class OtherClusters {
                         "",
                         null)
                 .encode();
-        List<CompletableFuture<RpcReply<NodeStatus>>> answers = other.members().stream()
+        List<CompletableFuture<RpcReply<Optional<NodeStatus>>>> answers = other.members().stream()
                 .filter(member -> !member.isAt(self.address()))
                 .map(member -> STATUS.call(channel.rpc()::call, PeerAddress.parse(member.address()), question))
                 .toList();
         return answers.stream()
                 .flatMap(answer -> Stream.ofNullable(await(answer)))
+                .flatMap(Optional::stream)
                 .filter(status -> other.members().stream()
                         .anyMatch(member -> status.nodeId().equals(other.nodeIdOf(member.name()))))
                 .anyMatch(status -> status.shards().values().stream().anyMatch(NodeStatus.Shard::leads));
