@@ -398,8 +398,14 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         return exports.hold(node, newest, leastIndex);
     }
 
-    /** Deletes the files that only a finished transfer has kept, because an idle replica may write no checkpoint. */
-    void deleteReleasedFiles() {
+    /**
+     * Deletes the files that only a finished transfer has kept. The next checkpoint would delete them too, but an idle
+     * replica writes none, and on a nearly full disk these files take the room for that checkpoint.
+     */
+    void deleteReleasedFiles(CheckpointManifest sent) {
+        if (!sent.hasDatabase() && directory.manifests().contains(sent)) {
+            return;
+        }
         Runnable deletion = () -> {
             try {
                 directory.retain(Integer.MAX_VALUE);

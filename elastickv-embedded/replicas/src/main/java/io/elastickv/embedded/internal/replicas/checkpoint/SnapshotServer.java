@@ -112,9 +112,7 @@ public final class SnapshotServer {
 
     private static void release(Lease lease) {
         lease.hold.close();
-        if (lease.hold.manifest().hasDatabase()) {
-            lease.checkpoints.deleteReleasedFiles();
-        }
+        lease.checkpoints.deleteReleasedFiles(lease.hold.manifest());
     }
 
     private void open(String from, ByteBuffer payload, Responder responder) {

@@ -262,6 +262,30 @@ class SnapshotTransferTest {
     }
 
     @Test
+    void aCheckpointThatIsReplacedDuringATransferIsDeletedWhenTheTransferEnds() {
+        fixture.retained = 1;
+        Node leader = fixture.node("leader");
+        Node follower = fixture.node("follower");
+        leader.fill(300, 8);
+        leader.checkpoint();
+        fixture.atRead(2, () -> {
+            leader.fill(300, 9);
+            leader.checkpoint();
+        });
+        End end = new End();
+        follower.checkpoints.fetch("leader", 1, end);
+        fixture.run(SECOND);
+        assertThat(end.incoming.snapshot().index()).isEqualTo(300);
+        end.incoming.close();
+
+        assertThat(leader.directory.manifests())
+                .singleElement()
+                .satisfies(newest -> assertThat(leader.files.files())
+                        .as("the manifest and its files")
+                        .hasSize(1 + newest.files().size()));
+    }
+
+    @Test
     void aTransferObeysTheRateLimit() {
         Node leader = fixture.node("leader", 1_000_000);
         Node follower = fixture.node("follower");
