@@ -56,15 +56,17 @@ public final class ProcessMemory {
     public long usedBytes() {
         // Keep the last value if the file cannot be read, which happens when the process runs out of file descriptors.
         // Otherwise a full node would appear empty.
-        kilobytes("proc/self/status", "RssAnon:").ifPresent(bytes -> lastUsedBytes = bytes);
+        // ZGC keeps the heap in shared memory.
+        kilobytes("proc/self/status", "RssAnon:", "RssShmem:").ifPresent(bytes -> lastUsedBytes = bytes);
         return lastUsedBytes;
     }
 
-    private OptionalLong kilobytes(String file, String field) {
+    /** Returns the sum of the given fields in bytes, or an empty result if the file has none of the fields. */
+    private OptionalLong kilobytes(String file, String... fields) {
         return lines(root.resolve(file)).stream()
-                .filter(line -> line.startsWith(field))
+                .filter(line -> Stream.of(fields).anyMatch(line::startsWith))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
-                .findFirst();
+                .reduce(Long::sum);
     }
 
     private static List<String> lines(Path file) {

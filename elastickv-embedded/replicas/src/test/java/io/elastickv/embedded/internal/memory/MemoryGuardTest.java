@@ -199,6 +199,12 @@ final class MemoryGuardTest {
         assertThat(process.limitBytes()).isEqualTo(3_000);
     }
 
+    @Test
+    void theProcessIncludesTheSharedMemoryInWhichZgcKeepsTheHeap(@TempDir Path root) throws IOException {
+        write(root, "proc/self/status", "VmRSS:\t 700 kB\nRssAnon:\t 100 kB\nRssFile:\t 200 kB\nRssShmem:\t 400 kB");
+        assertThat(new ProcessMemory(root).usedBytes()).isEqualTo(500 << 10);
+    }
+
     private static void write(Path root, String file, String text) throws IOException {
         Files.createDirectories(root.resolve(file).getParent());
         Files.writeString(root.resolve(file), text + "\n");
