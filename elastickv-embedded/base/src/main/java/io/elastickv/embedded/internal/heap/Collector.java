@@ -44,8 +44,8 @@ interface Collector {
     CompletableFuture<?> collect();
 
     /**
-     * Like {@link #collect}, but also frees the objects that only soft references reach. The result is false if that is
-     * not safe at present.
+     * Like {@link #collect}, but also frees the objects that only soft references reach. The result is false if the
+     * collection could not run.
      */
     CompletableFuture<Boolean> clearSoftReferences();
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.heap;
 
+import com.sun.management.GcInfo;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -10,8 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the results of collections from the JVM's management beans. Thread-safe. */
@@ -38,21 +37,23 @@ final class JvmCollector implements Collector {
 
     private final boolean concurrent = collectors.stream().anyMatch(bean -> CONCURRENT.contains(bean.getName()));
 
-    private long collections;
-    private long completeCollections = sumOfComplete(GarbageCollectorMXBean::getCollectionCount);
+    /** Generational Shenandoah counts all its cycles in one bean, so only a requested cycle is known to be complete. */
+    private final boolean hidesCompleteCycles = concurrent && collectors.size() == 1 && pools.size() > 1;
 
-    private long collectingMillis = collectingMillis();
+    private long collections;
+    private long completeCollections = completeCount();
+    private long latestUsedBytes;
 
     /** Only a concurrent collector needs the allocations. */
-    private final @Nullable Allocations allocations = concurrent ? new Allocations() : null;
+    private final @Nullable Allocations allocations = concurrent && COUNTS_ALLOCATIONS ? new Allocations() : null;
 
-    /** The reading right after a clearing. An application may refill its cache before the next call of read. */
-    private @Nullable Reading afterClearing;
+    /** The reading right after a requested collection. The heap may fill again before the next call of read. */
+    private @Nullable Reading afterRequest;
 
     @Override
     public synchronized @Nullable Reading read() {
-        Reading reading = afterClearing;
-        afterClearing = null;
+        Reading reading = afterRequest;
+        afterRequest = null;
         return reading != null ? reading : readPools();
     }
 
@@ -64,7 +65,7 @@ final class JvmCollector implements Collector {
         if (count == collections) {
             return null;
         }
-        long completeCount = sumOfComplete(GarbageCollectorMXBean::getCollectionCount);
+        long completeCount = completeCount();
         boolean complete = completeCount != completeCollections;
         long used = 0;
         for (MemoryPoolMXBean pool : pools) {
@@ -76,22 +77,36 @@ final class JvmCollector implements Collector {
                 used += pool.getName().equals("PS Survivor Space") ? usage.getCommitted() : usage.getUsed();
             }
         }
+        // A cycle leaves the objects that were allocated meanwhile, although most are garbage.
+        long unexamined = allocations == null ? 0 : allocations.during(unexaminedNanos());
         if (count() != count) {
             return null; // The pools were read before and after another collection.
         }
-        // A cycle leaves the objects that were allocated meanwhile, although most are garbage.
-        long millis = collectingMillis();
-        long cycleNanos = (millis - collectingMillis) * 1_000_000 / (count - collections);
-        long unexamined = allocations == null ? 0 : allocations.during(cycleNanos);
-        collectingMillis = millis;
         collections = count;
         completeCollections = completeCount;
-        return new Reading(Math.max(0, used - unexamined), complete);
+        latestUsedBytes = Math.max(0, used - unexamined);
+        return new Reading(latestUsedBytes, complete);
+    }
+
+    /**
+     * Returns the length of the period before the end of the latest cycle whose allocations no cycle has examined. ZGC
+     * runs minor cycles during a major cycle, so the period can be shorter than the latest cycle.
+     */
+    private long unexaminedNanos() {
+        long startMillis = 0;
+        long endMillis = 0;
+        for (GarbageCollectorMXBean bean : collectors) {
+            if (bean instanceof com.sun.management.GarbageCollectorMXBean detailed
+                    && detailed.getLastGcInfo() instanceof GcInfo cycle) {
+                startMillis = Math.max(startMillis, cycle.getStartTime());
+                endMillis = Math.max(endMillis, cycle.getEndTime());
+            }
+        }
+        return (endMillis - startMillis) * 1_000_000;
     }
 
     private static long allocatedBytes() {
-        return COUNTS_ALLOCATIONS
-                        && ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads
+        return ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads
                         && threads.isThreadAllocatedMemorySupported()
                 ? Arrays.stream(threads.getThreadAllocatedBytes(threads.getAllThreadIds()))
                         .sum()
@@ -104,16 +119,11 @@ final class JvmCollector implements Collector {
                 .sum();
     }
 
-    private long collectingMillis() {
-        return collectors.stream()
-                .mapToLong(GarbageCollectorMXBean::getCollectionTime)
-                .sum();
-    }
-
-    private long sumOfComplete(ToLongFunction<GarbageCollectorMXBean> figure) {
+    private long completeCount() {
         return collectors.stream()
                 .filter(bean -> PAUSING.contains(bean.getName()) || CONCURRENT.contains(bean.getName()))
-                .mapToLong(figure)
+                .filter(_ -> !hidesCompleteCycles)
+                .mapToLong(GarbageCollectorMXBean::getCollectionCount)
                 .sum();
     }
 
@@ -124,33 +134,38 @@ final class JvmCollector implements Collector {
 
     @Override
     public CompletableFuture<?> collect() {
-        return start(() -> {
-            System.gc();
-            return true;
-        });
+        return start(this::collectAndRead);
     }
 
     @Override
     public CompletableFuture<Boolean> clearSoftReferences() {
         return start(() -> {
-            if (!SoftClearing.run(!concurrent)) {
-                return false;
-            }
-            System.gc();
-            synchronized (this) {
-                afterClearing = readPools();
-            }
-            return true;
+            SoftClearing.run();
+            collectAndRead();
         });
     }
 
-    private static CompletableFuture<Boolean> start(BooleanSupplier collection) {
+    private void collectAndRead() {
+        long before = count();
+        System.gc();
+        boolean wasIgnored = count() == before;
+        synchronized (this) {
+            afterRequest = readPools();
+            if (hidesCompleteCycles && !wasIgnored) {
+                // A call of read may already have seen this cycle.
+                afterRequest = new Reading(latestUsedBytes, true);
+            }
+        }
+    }
+
+    private static CompletableFuture<Boolean> start(Runnable collection) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         // A concurrent collector blocks the calling thread for a whole cycle.
         Thread thread = new Thread(
                 () -> {
                     try {
-                        ended.complete(collection.getAsBoolean());
+                        collection.run();
+                        ended.complete(true);
                     } finally {
                         ended.complete(false);
                     }

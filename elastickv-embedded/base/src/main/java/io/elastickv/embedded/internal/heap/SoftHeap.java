@@ -14,7 +14,7 @@ final class SoftHeap {
 
     private static final long PAUSE_NANOS = 60_000_000_000L;
 
-    /** The pause after a clearing has been given up, which costs little. */
+    /** The pause after a clearing that could not run, for example for lack of a thread. */
     private static final long RETRY_NANOS = 1_000_000_000L;
 
     /**

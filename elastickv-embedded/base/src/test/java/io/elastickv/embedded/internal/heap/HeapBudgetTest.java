@@ -205,7 +205,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void aClearingThatWasUnsafeIsRepeated() {
+    void aClearingThatCouldNotRunIsRepeated() {
         collector.clearing = CompletableFuture.completedFuture(false);
         soft = 600 * MIB;
         fill();

@@ -24,6 +24,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.zip.Deflater;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,10 @@ class SharedHeapIT {
         CACHES_SOFTLY,
         /** Keeps 45 % of the heap, and blocks the collector with native compression. */
         COMPRESSES,
+        /** Keeps replacing 50 MiB of objects, whose garbage in the old generation must not count as live. */
+        REPLACES,
+        /** Keeps replacing those objects, which the node must never overlook. */
+        REPLACES_AND_STAYS_VISIBLE,
         /** Hides itself from the node. */
         IS_IGNORED
     }
@@ -73,8 +78,20 @@ class SharedHeapIT {
     @Tag("extended")
     @ParameterizedTest
     @ValueSource(strings = {"G1", "Serial", "Parallel"})
-    void theSearchForSoftReferencesSparesAnApplicationThatCompresses(String collector) throws Exception {
+    void theSearchForSoftReferencesDoesNotFailAnApplicationThatCompresses(String collector) throws Exception {
         run(collector, Application.COMPRESSES);
+    }
+
+    @Tag("extended")
+    @Test
+    void theMinorCyclesOfZgcDoNotHideTheApplication() throws Exception {
+        run("Z", Application.REPLACES_AND_STAYS_VISIBLE);
+    }
+
+    @Tag("extended")
+    @Test
+    void theYoungCyclesOfShenandoahDoNotCountOldGarbageAsLive() throws Exception {
+        run("Shenandoah", Application.REPLACES);
     }
 
     @Tag("extended")
@@ -90,6 +107,8 @@ class SharedHeapIT {
                         "-Delastickv.heap.ignoreApplication=" + (application == Application.IS_IGNORED),
                         "-XX:-UseSerialGC",
                         "-XX:+Use" + collector + "GC",
+                        "-XX:+IgnoreUnrecognizedVMOptions",
+                        "-XX:ShenandoahGCMode=generational",
                         "-XX:+ExitOnOutOfMemoryError",
                         getClass().getName(),
                         directory.resolve(application.name()).toString(),
@@ -121,6 +140,8 @@ class SharedHeapIT {
                 case KEEPS_AND_RELEASES -> keepAndRelease(node, pages);
                 case CACHES_SOFTLY -> cacheSoftly(pages);
                 case COMPRESSES -> compress(pages);
+                case REPLACES -> replace(node, pages, 80, bytes -> bytes < 110 << 20);
+                case REPLACES_AND_STAYS_VISIBLE -> replace(node, pages, 30, bytes -> bytes > 35 << 20);
                 case IS_IGNORED -> {
                     keep();
                     write(pages, 0, 95);
@@ -152,7 +173,7 @@ class SharedHeapIT {
         long cached = near.statistics().bytes();
 
         assertThatThrownBy(() -> write(pages, 25, 130)).isInstanceOf(OverloadedException.class);
-        assertThat(node.statistics().heapAccounts().get("application")).isBetween(100L << 20, 190L << 20);
+        assertThat(applicationBytes(node)).isBetween(100L << 20, 190L << 20);
         assertThat(near.statistics().bytes()).isLessThan(cached);
 
         KEPT.clear();
@@ -160,6 +181,30 @@ class SharedHeapIT {
                 .until(() -> !node.statistics().memory().orElseThrow().full());
         await().ignoreException(OverloadedException.class).untilAsserted(() -> pages.put(-1L, VALUE));
         write(pages, 25, 100);
+    }
+
+    private static void replace(
+            ElastickvNode node, DistributedMap<Long, Bytes> pages, int dataMib, LongPredicate isPlausible) {
+        int objects = 50 << 10;
+        for (int i = 0; i < objects; i++) {
+            KEPT.add(new byte[1_000]);
+        }
+        write(pages, 0, dataMib);
+        System.gc();
+        await().atMost(Duration.ofMinutes(1)).until(() -> isPlausible.test(applicationBytes(node)));
+        for (int i = 0; i < 8 * objects; i++) {
+            for (int version = 0; version < 20; version++) {
+                KEPT.set(i % objects, new byte[1_000]);
+            }
+            if (i % 128 == 0) {
+                pages.put(-1L - i, Bytes.empty());
+                assertThat(applicationBytes(node)).matches(isPlausible::test, "a plausible size");
+            }
+        }
+    }
+
+    private static long applicationBytes(ElastickvNode node) {
+        return node.statistics().heapAccounts().get("application");
     }
 
     private static void cacheSoftly(DistributedMap<Long, Bytes> pages) {
