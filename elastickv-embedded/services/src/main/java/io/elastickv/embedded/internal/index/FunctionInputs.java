@@ -304,6 +304,11 @@ final class FunctionInputs {
             for (Instance instance : List.copyOf(instances)) {
                 read(field, instance.path, instance.object);
             }
+            // The function can get any constant from its argument or from values(), and a constant may hold a setting.
+            Class<?> owner = field.getDeclaringClass();
+            for (Object constant : owner.isEnum() ? owner.getEnumConstants() : new Object[0]) {
+                addValue(owner.getName() + "." + ((Enum<?>) constant).name(), constant);
+            }
         }
     }
 
@@ -340,6 +345,10 @@ final class FunctionInputs {
         Class<?> owner = field.getDeclaringClass();
         // A final field is null while the constructor that declares the index has not set it.
         Object value = field.trySetAccessible() ? field.get(holder) : null;
+        if (value == null && owner.isEnum() && holder != null && field.trySetAccessible()) {
+            inputs.add(path + " " + name + " = null");
+            return;
+        }
         if (value == null) {
             throw new Unknown("reads the field " + name + ", which is null or inaccessible");
         }

@@ -162,6 +162,15 @@ public final class IndexDefinition<T, K, V> {
         }
     }
 
+    /** Remembers a term that the codec has encoded, unless one is known. Returns whether the term is the first. */
+    boolean rememberEncodable(Object term) {
+        boolean isFirst = lastEncodedTerm == null;
+        if (isFirst) {
+            lastEncodedTerm = term;
+        }
+        return isFirst;
+    }
+
     /** Describes an exception without its message, which may contain the user's value. */
     private static String threw(Throwable e) {
         return "threw " + e.getClass().getName()

@@ -88,6 +88,7 @@ final class IndexSearch {
     }
 
     CompletableFuture<Matches> start() {
+        index.worker().checkInputs();
         then(
                 store.<RouteTable>future((requests, deadline, completion) ->
                         requests.whenOpen(deadline, completion, () -> completion.success(requests.openTable()))),

@@ -84,6 +84,7 @@ final class IndexWorker {
     private volatile boolean wanted;
     private volatile boolean lacksRoom;
     private volatile long nextBuildNanos;
+    private volatile int changedInputs;
     private int failedBuilds;
     private int nextSample;
     private long uncheckedBytes;
@@ -133,6 +134,31 @@ final class IndexWorker {
                 current.stream().map(ShardEndpoint::stateMachine).collect(Collectors.toSet());
         retain((machine, index) -> kept.contains(machine));
         current.forEach(this::indexOf);
+    }
+
+    /**
+     * Discards the terms if an input of the function has changed for the first time, as a field does that is injected
+     * after the declaration. Further changes are ignored, because a counter in the function would cause endless builds.
+     */
+    void checkInputs() {
+        int changed = definition.version.mutable().countChanged();
+        if (changed > changedInputs) {
+            follow(List.of());
+            IntStream.range(0, SAMPLES).forEach(i -> samples.set(i, null));
+            changedInputs = changed;
+            LOG.warn(
+                    "{}: A field or collection that the function reads has changed, so the node builds the index again."
+                            + " A further change of that input causes no build. Declare the index after its settings"
+                            + " are injected. To change a setting later, drop the index and declare it again.",
+                    definition.id);
+        }
+    }
+
+    /** Takes note of a query's term, which shows that the codec works. */
+    void queried(Object term) {
+        if (definition.rememberEncodable(term)) {
+            replicas.values().forEach(ReplicaIndex::retryOne);
+        }
     }
 
     /** Frees the indexes of all replicas for good. */
@@ -241,9 +267,7 @@ final class IndexWorker {
                     if (abandoned) {
                         return;
                     }
-                    // This call records any change. The index keeps the terms from a changed input, even if the input
-                    // later gets its old value again.
-                    definition.version.mutable().haveChanged();
+                    checkInputs(); // An input may get its old value again before the next query.
                 }
                 if ((lacksRoom || !wasComplete)
                         && !isPausing()

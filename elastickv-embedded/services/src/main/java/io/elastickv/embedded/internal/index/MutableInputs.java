@@ -6,8 +6,10 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +33,11 @@ final class MutableInputs {
             "java.util.concurrent.ConcurrentHashMap",
             "java.util.concurrent.CopyOnWriteArrayList");
 
-    private final List<Callable<Boolean>> checks = new ArrayList<>();
+    /** The checks of the inputs that have not changed so far. */
+    private final Queue<Callable<Boolean>> checks = new ConcurrentLinkedQueue<>();
+
+    private int inputs;
     private @Nullable String example;
-    private volatile boolean changed;
 
     /** Describes one of the inputs, in words that continue "the function". Returns null if there is no input. */
     @Nullable
@@ -69,21 +73,27 @@ final class MutableInputs {
 
     private void add(String description, Callable<Boolean> check) {
         checks.add(check);
+        inputs++;
         example = example == null ? description : example;
     }
 
     /** Returns whether this call or an earlier call has found a change. */
     boolean haveChanged() {
+        return countChanged() > 0;
+    }
+
+    /** Returns the number of inputs in which this call or an earlier call has found a change. */
+    int countChanged() {
+        checks.removeIf(MutableInputs::fails);
+        return inputs - checks.size();
+    }
+
+    private static boolean fails(Callable<Boolean> check) {
         try {
-            for (int i = 0; i < checks.size() && !changed; i++) {
-                if (!checks.get(i).call()) {
-                    changed = true;
-                }
-            }
+            return !check.call();
         } catch (Exception e) { // Reading a collection can fail while another thread changes the collection.
-            changed = true;
+            return true;
         }
-        return changed;
     }
 
     @SuppressWarnings("ReferenceEquality") // The fields of an equal object would not be the observed fields.

@@ -69,8 +69,9 @@ final class StoreIndex<T, K, V> implements MapIndex<K, V, T>, IndexLookup<K> {
     }
 
     private byte[] encode(T term) {
-        return checked(
-                Rows.terminate(UnsafeBytes.array(definition.codec.encode(Objects.requireNonNull(term, "term")))));
+        Bytes encoded = definition.codec.encode(Objects.requireNonNull(term, "term"));
+        declared.worker().queried(term);
+        return checked(Rows.terminate(UnsafeBytes.array(encoded)));
     }
 
     private byte[] checked(byte[] term) {

@@ -207,6 +207,31 @@ class FunctionInputsTest {
                 .isNull();
     }
 
+    enum Tier {
+        GOLD("gold"),
+        NONE(null);
+
+        final String label;
+        int threshold;
+
+        Tier(String label) {
+            this.label = label;
+        }
+    }
+
+    @Test
+    void theFieldsOfAllConstantsOfAnEnumCount() {
+        List<Extractor<Tier, ?>> functions = List.of(
+                tier -> tier.label + tier.threshold,
+                _ -> Stream.of(Tier.values()).map(tier -> tier.threshold).toList());
+        for (Extractor<Tier, ?> function : functions) {
+            Long before = versionOf(function).proof();
+            assertThat(versionOf(function).proof()).isNotNull().isEqualTo(before);
+            Tier.GOLD.threshold++;
+            assertThat(versionOf(function).proof()).isNotNull().isNotEqualTo(before);
+        }
+    }
+
     static final class Lazy {
         static final String SUFFIX = Objects.requireNonNull(suffix);
     }
