@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.lifecycle.shipping.LogSource;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -100,12 +101,20 @@ final class HealthReport {
                     steps.add((loss.isEmpty() ? "Start or replace " : "Start ") + names
                             + ", or repair the network between the nodes.");
                 });
-        namesOf(node -> "false".equals(node.attributes().get(Peers.MEETS))).ifPresent(names -> {
+        Optional<String> trouble = announced(ShardHealth.MEETING_TROUBLE).map(cause -> cause + ".");
+        Predicate<NodeInfo> isCutOff = node -> "false".equals(node.attributes().get(Peers.MEETS));
+        namesOf(isCutOff).ifPresent(names -> {
             problems.add("Nodes that cannot reach the meeting place: " + names + ".");
-            steps.add(announced(ShardHealth.MEETING_TROUBLE)
-                    .map(trouble -> trouble + ".")
-                    .orElse("Restore the access to the meeting place. The log of " + names + " gives the cause."));
+            steps.add(trouble.orElse(
+                    "Restore the access to the meeting place. The log of " + names + " gives the cause."));
         });
+        namesOf(isCutOff.negate()
+                        .and(node -> node.state() == NodeInfo.State.UP)
+                        .and(node -> node.attributes().containsKey(LogSource.CANNOT_SHIP)))
+                .ifPresent(names -> {
+                    problems.add("Nodes that cannot ship the log to the meeting place: " + names + ".");
+                    steps.add(trouble.orElse("Read the log of " + names + ", which says why the shipping fails."));
+                });
         namesOf(node -> context.router().fullNodes().contains(node.name())).ifPresent(names -> {
             problems.add("Nodes that are full: " + names + ". Their shards refuse writes that add data.");
             steps.add("Delete data, add a node, or give " + names + " more room. The log names what is short.");

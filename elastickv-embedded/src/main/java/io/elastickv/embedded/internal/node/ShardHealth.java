@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.internal.lifecycle.shipping.LogSource;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.replicas.replica.LocalShard;
@@ -39,7 +40,7 @@ public final class ShardHealth {
     /** The attribute with a node's {@link #loss}. */
     static final String LOSS = "elastickv.loss";
 
-    /** The attribute that says why a node cannot reach its meeting place. */
+    /** The attribute that says why a node cannot use its meeting place. */
     static final String MEETING_TROUBLE = "elastickv.meeting-trouble";
 
     private static final String ATTRIBUTE = "elastickv.outages";
@@ -211,12 +212,12 @@ public final class ShardHealth {
                 LOSS,
                 loss().filter(one -> one.length() < MAX_LOSS_LENGTH).orElse(""));
         MeetingStore place = context.config().deployment().meetingPlace();
+        boolean placeFails =
+                "false".equals(attributes.get(Peers.MEETS)) || attributes.containsKey(LogSource.CANNOT_SHIP);
         boolean placeChanged = announce(
                 attributes,
                 MEETING_TROUBLE,
-                place != null && "false".equals(attributes.get(Peers.MEETS))
-                        ? place.trouble().orElse("")
-                        : "");
+                place != null && placeFails ? place.trouble().orElse("") : "");
         return announce(attributes, ATTRIBUTE, text) || diskChanged || lossChanged || placeChanged;
     }
 

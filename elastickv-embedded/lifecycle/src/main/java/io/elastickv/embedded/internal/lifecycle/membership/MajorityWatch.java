@@ -202,8 +202,13 @@ public final class MajorityWatch {
         if (config.deployment().disposable() && config.deployment().meetingPlace() != null) {
             return "accept the loss of data with admin().acceptLoss or " + tool() + " accept-loss" + connection;
         }
-        return "accept the loss of data with admin().goOnWithout or " + tool() + " go-on-without --accept-loss "
-                + String.join(" ", nodes) + connection;
+        // The other nodes may have stopped because all volumes are older than the shipped log.
+        String saving = config.deployment().meetingPlace() == null
+                ? ""
+                : "first run 'elastickv export-saved PLACE FILE', because the meeting place may have newer writes than"
+                        + " the remaining nodes. Then start a new cluster from that file, or ";
+        return saving + "accept the loss of data with admin().goOnWithout or " + tool()
+                + " go-on-without --accept-loss " + String.join(" ", nodes) + connection;
     }
 
     /** Returns the advice up to the command's name. The operator does not know a generated secret. */

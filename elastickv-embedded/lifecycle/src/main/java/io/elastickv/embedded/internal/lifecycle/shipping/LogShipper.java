@@ -40,7 +40,6 @@ final class LogShipper {
     private static final Logger LOG = LoggerFactory.getLogger(LogShipper.class);
     private static final long ROUND_NANOS = 500_000_000L;
     private static final long VERIFY_NANOS = 4_000_000_000L;
-    private static final long QUIET_FAILURE_NANOS = 5_000_000_000L;
 
     /** The longest time between two writes of deferred batches, whatever the {@link RequestBudget} says. */
     private static final long DEFER_NANOS = 2_900_000_000L;
@@ -126,6 +125,9 @@ final class LogShipper {
                     // The meeting place may be application code.
                     usable = false;
                     warn(e.toString());
+                    if (keepsFailing()) {
+                        local.shippingKeepsFailing();
+                    }
                     environment.park(Math.min(2 * ROUND_NANOS, Backoff.STANDARD.nanos(failures++)));
                 }
             }
@@ -150,9 +152,12 @@ final class LogShipper {
         }
     }
 
+    private boolean keepsFailing() {
+        return environment.nanoTime() - succeededNanos >= LogSource.QUIET_FAILURE_NANOS;
+    }
+
     private void warn(String problem) {
-        long now = environment.nanoTime();
-        if (now - succeededNanos >= QUIET_FAILURE_NANOS && warnings.tryAcquire(now)) {
+        if (keepsFailing() && warnings.tryAcquire(environment.nanoTime())) {
             LOG.warn(
                     "node {} cannot ship the log to the meeting place, and keeps trying: {}. {}",
                     context.config().name(),

@@ -53,6 +53,12 @@ public final class LogSource implements ShippingGate.Policy {
     /** The attribute of a node whose last survey has said that the log cannot be restored without a new base. */
     public static final String AWAITS_BASE = "elastickv.awaits-base";
 
+    /** The attribute of a shipper whose attempts keep failing. The attribute ends when the log has caught up. */
+    public static final String CANNOT_SHIP = "elastickv.cannot-ship";
+
+    /** Shorter failures of the shipper are normal, for example during a change of leaders. */
+    static final long QUIET_FAILURE_NANOS = 5_000_000_000L;
+
     private static final RpcMethod<Boolean> OFFER = RpcMethod.confirmed(RpcMethods.LOG_OFFER, 1_000_000_000L);
     private static final byte[] NOTHING = {};
 
@@ -109,7 +115,7 @@ public final class LogSource implements ShippingGate.Policy {
         });
     }
 
-    /** Sets the node's attributes, in which this object maintains {@link #AWAITS_BASE}. */
+    /** Sets the node's attributes, in which this object maintains {@link #AWAITS_BASE} and {@link #CANNOT_SHIP}. */
     public void announceIn(Map<String, String> nodeAttributes) {
         attributes = nodeAttributes;
     }
@@ -172,6 +178,13 @@ public final class LogSource implements ShippingGate.Policy {
 
     void caughtUp(long nanos) {
         caughtUpNanos.accumulateAndGet(nanos, (known, other) -> other - known > 0 ? other : known);
+        if (environment.nanoTime() - nanos < QUIET_FAILURE_NANOS) {
+            attributes.remove(CANNOT_SHIP);
+        }
+    }
+
+    void shippingKeepsFailing() {
+        attributes.put(CANNOT_SHIP, "true");
     }
 
     void shipped(Shipped shipped) {

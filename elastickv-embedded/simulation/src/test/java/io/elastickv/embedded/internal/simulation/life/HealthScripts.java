@@ -54,6 +54,21 @@ interface HealthScripts {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {1, 3, 12})
+    default void theVerdictShowsAMeetingPlaceThatRefusesOnlyWrites(int size) {
+        Scripts.script(life -> {
+            life.waits = List.of(MeetingPlaceWait.NEVER);
+            List<Instance> all = startIdleWithClient(life, size);
+            life.database.isFull = true;
+            life.counters.callAll(all.get(0), true);
+            life.pass(15 * SECOND);
+            assertVerdict(all, Health.DEGRADED, "cannot ship the log to the meeting place");
+            life.database.isFull = false;
+            assertRecovers(life, all);
+        });
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"from", "to", "from and to"})
     default void theVerdictOfIdleNodesShowsAPartition(String lostFrames) {
         Scripts.onVolumes(Founding.JOIN, life -> {
@@ -91,6 +106,18 @@ interface HealthScripts {
             life.pass(5 * SECOND);
             assertVerdict(all.subList(0, 1), Health.UNAVAILABLE, "needs a majority");
             assertThat(all.get(0).readiness().isReady()).isTrue();
+            assertRecovers(life, all);
+        });
+    }
+
+    @Test
+    default void theAdviceOnALostMajorityOfVolumesBeginsWithTheDataInTheMeetingPlace() {
+        Scripts.onVolumes(Founding.JOIN, life -> {
+            life.hasMeetingPlace = true;
+            List<Instance> all = startIdle(life, 3);
+            all.subList(1, 3).forEach(one -> one.setPaused(true));
+            life.eventually(
+                    () -> assertVerdict(all.subList(0, 1), Health.UNAVAILABLE, "first run 'elastickv export-saved"));
             assertRecovers(life, all);
         });
     }

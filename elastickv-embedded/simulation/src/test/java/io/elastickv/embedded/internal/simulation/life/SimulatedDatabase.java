@@ -43,6 +43,9 @@ final class SimulatedDatabase {
     /** Whether reading a stream fails, while the record stays available. */
     boolean streamsAreUnreadable;
 
+    /** Whether every write fails, while reads work. */
+    boolean isFull;
+
     /** Whether the next upload of a snapshot never returns. */
     boolean nextSnapshotHangs;
 
@@ -254,6 +257,7 @@ final class SimulatedDatabase {
         @Override
         public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
             checkWrite(name, usedTexts.add(text));
+            checkRoom();
             boolean ofCluster = name.equals("cluster");
             if (ofCluster) {
                 life.onMoment.accept(Moment.RECORD_CHANGE, instance);
@@ -265,10 +269,17 @@ final class SimulatedDatabase {
                     && (instance.databaseFault != Fault.LOSSY || life.chance(2));
         }
 
+        private void checkRoom() throws IOException {
+            if (isFull) {
+                throw new IOException("No space left on device");
+            }
+        }
+
         @Override
         public void writeStream(String name, InputStream data, long length) throws IOException {
             byte[] bytes = data.readAllBytes();
             checkWrite(name, usedStreams.add(name));
+            checkRoom();
             life.check(bytes.length == length, () -> "a stream has another length than announced: " + name);
             unfinishedStreams.add(name);
             if (nextSnapshotHangs && name.contains("-base")) {
