@@ -27,6 +27,7 @@ public enum DatabaseFailure {
     TLS(
             type(SSLHandshakeException.class)
                     .or(text("does not support SSL", "SSL root certificate", "SSL certificate file", "SSL key file"))
+                    .or(text("could not be verified by hostnameverifier"))
                     .or(code(3159)),
             "The database and the driver cannot agree on TLS. Check the certificates and the driver's SSL settings"),
     TOO_MANY_CONNECTIONS(
@@ -42,11 +43,12 @@ public enum DatabaseFailure {
     LOGIN(
             state("28000", "28P01")
                     .or(code(1044, 1130, 1820, 4151))
-                    .or(text("The server requested SCRAM", "The server requested password")),
+                    .or(text("The server requested SCRAM", "The server requested password"))
+                    .or(text("SASL authentication failed", "password authentication failed", "no such user")),
             "The database refuses the login. Check the user, the password and the hosts from which the user may"
                     + " connect"),
     NO_DATABASE(
-            state("3D000").or(code(1046, 1049, 90013, 90146, 90149)),
+            state("3D000").or(code(1046, 1049, 90013, 90146, 90149)).or(text("no such database")),
             "The database does not exist on that server. Create the database, or correct the JDBC URL"),
     NO_SCHEMA(
             state("3F000").or(code(90079)),
@@ -56,6 +58,9 @@ public enum DatabaseFailure {
             state("25006").or(code(1290, 1792, 1836, 90097)),
             "The connection is read-only. Connect to the primary server, and turn off any read-only setting of the"
                     + " pool, the user or the database"),
+    NO_PRIMARY(
+            text("Could not find a server with specified targetServerType"),
+            "No server in the JDBC URL is the primary. Complete the failover, or correct the URL"),
     ABORTED_TRANSACTION(
             state("25P02"),
             "The connection is inside a failed transaction of the application. Give the meeting place a DataSource"

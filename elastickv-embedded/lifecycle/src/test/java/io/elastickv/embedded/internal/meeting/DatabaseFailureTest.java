@@ -20,6 +20,10 @@ class DatabaseFailureTest {
     @CsvSource({
         "08004, 1040, Too many connections, TOO_MANY_CONNECTIONS",
         "08P01, 0, FATAL: query_wait_timeout, POOLER_FULL",
+        "08P01, 0, FATAL: SASL authentication failed, LOGIN",
+        "08P01, 0, FATAL: no such database: shop, NO_DATABASE",
+        "08006, 0, The hostname db could not be verified by hostnameverifier PgjdbcHostnameVerifier., TLS",
+        "08001, 0, Could not find a server with specified targetServerType: primary, NO_PRIMARY",
         "28000, 1045, Access denied for user, LOGIN",
         "42000, 1049, Unknown database, NO_DATABASE",
         "HY000, 1290, running with the --read-only option, READ_ONLY",
