@@ -239,11 +239,22 @@ final class NamedProperties<T extends Record> {
         List<Entry> chosen = choose(name, existing::contains);
         markInUse(name);
         if (!chosen.isEmpty() && logged.add(name)) {
-            chosen.stream()
-                    .filter(entry -> !entry.name.equals(name))
-                    .forEach(entry -> LOG.info("The property {} applies to \"{}\".", entry.property, name));
+            chosen.stream().filter(entry -> !entry.name.equals(name)).forEach(entry -> logApplication(entry, name));
         }
         return bind(chosen);
+    }
+
+    private void logApplication(Entry entry, String name) {
+        List<String> names = existing.stream().filter(entry::matches).sorted().toList();
+        if (entry.spelling == Spelling.VARIABLE && names.size() > 1) {
+            LOG.warn(
+                    "The environment variable {} applies to all of {}, because a variable has no exact spelling. To"
+                            + " configure only one of these names, use a property with that name in brackets.",
+                    entry.property,
+                    names);
+        } else {
+            LOG.info("The property {} applies to \"{}\".", entry.property, name);
+        }
     }
 
     /** Returns the entry with the highest precedence for each setting. */

@@ -8,8 +8,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -65,6 +68,16 @@ class NamedPropertiesTest {
         var maps = maps("elastickv.maps.carts.max-size=1");
         assertThat(maps.open("carts")).isPresent();
         assertThat(maps.open("Carts")).isEmpty();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aVariableThatAppliesToTwoNamesCausesAWarning(CapturedOutput output) {
+        var maps = maps("ELASTICKV_MAPS_USER_TOKENS_MAX_SIZE=1");
+        assertThat(maps.open("user-tokens")).isPresent();
+        assertThat(output).doesNotContain("no exact spelling");
+        assertThat(maps.open("user_tokens")).isPresent();
+        assertThat(output).contains("[user-tokens, user_tokens]", "no exact spelling");
     }
 
     @Test
