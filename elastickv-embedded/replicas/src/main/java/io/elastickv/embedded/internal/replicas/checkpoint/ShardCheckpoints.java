@@ -264,6 +264,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
         } finally {
             background.end();
+            if (directory.manifests().stream().noneMatch(manifest -> manifest.index() == newest.index())) {
+                deleteUnlistedFiles(); // A snapshot has replaced the checkpoint, whose files the verification has kept.
+            }
         }
         return kept();
     }
@@ -403,9 +406,12 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      * replica writes none, and on a nearly full disk these files take the room for that checkpoint.
      */
     void deleteReleasedFiles(CheckpointManifest sent) {
-        if (!sent.hasDatabase() && directory.manifests().contains(sent)) {
-            return;
+        if (sent.hasDatabase() || !directory.manifests().contains(sent)) {
+            deleteUnlistedFiles();
         }
+    }
+
+    private void deleteUnlistedFiles() {
         Runnable deletion = () -> {
             try {
                 directory.retain(Integer.MAX_VALUE);

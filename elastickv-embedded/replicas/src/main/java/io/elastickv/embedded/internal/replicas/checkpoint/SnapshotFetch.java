@@ -441,8 +441,10 @@ final class SnapshotFetch {
     private void end(@Nullable Received fetched, @Nullable Throwable cause) {
         FetchCallback told;
         StagedCheckpoint rest;
+        String node;
         boolean counted;
         synchronized (this) {
+            node = source.node();
             told = callback;
             callback = null;
             rest = staged;
@@ -453,6 +455,7 @@ final class SnapshotFetch {
             host.ended(this);
         }
         if (rest != null) {
+            closeLease(node, false); // On a nearly full disk, the source needs the room of the checkpoint's files.
             replica.later(() -> abandon(rest));
         }
         if (told == null) {

@@ -13,6 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests snapshot transfers between nodes, over simulated RPCs that the test can make fail. */
@@ -261,8 +263,9 @@ class SnapshotTransferTest {
         assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
     }
 
-    @Test
-    void aCheckpointThatIsReplacedDuringATransferIsDeletedWhenTheTransferEnds() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCheckpointThatIsReplacedDuringATransferIsDeletedWhenTheTransferEnds(boolean fails) {
         fixture.retained = 1;
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
@@ -271,16 +274,73 @@ class SnapshotTransferTest {
         fixture.atRead(2, () -> {
             leader.fill(300, 9);
             leader.checkpoint();
+            if (fails) {
+                follower.files.freeBytes(0);
+            }
         });
         End end = new End();
         follower.checkpoints.fetch("leader", 1, end);
         fixture.run(SECOND);
-        assertThat(end.incoming.snapshot().index()).isEqualTo(300);
+        if (fails) {
+            assertThat(end.failure).isInstanceOf(IOException.class);
+        } else {
+            assertThat(end.incoming.snapshot().index()).isEqualTo(300);
+            end.incoming.close();
+        }
+
+        assertHasOnlyOneCheckpoint(leader);
+    }
+
+    @Test
+    void aWriteThatASnapshotOvertakesLeavesNoFiles() throws IOException {
+        Node leader = fixture.node("leader");
+        Node follower = fixture.node("follower");
+        leader.fill(300, 11);
+        follower.fill(300, 11);
+        leader.checkpoint();
+        End end = new End();
+        try (var state = follower.machine.beginCheckpoint()) {
+            follower.directory.write(state, 1, TransferFixture.MEMBERS.encode(), () -> {
+                if (end.incoming == null) {
+                    follower.checkpoints.fetch("leader", 1, end);
+                    fixture.run(SECOND);
+                }
+            });
+        }
         end.incoming.close();
 
-        assertThat(leader.directory.manifests())
+        assertHasOnlyOneCheckpoint(follower);
+    }
+
+    @Test
+    void aCheckpointThatASnapshotReplacesDuringItsVerificationLeavesNoFiles() {
+        Node leader = fixture.node("leader");
+        Node follower = fixture.node("follower");
+        follower.fill(300, 12);
+        follower.checkpoint();
+        var old = ShardCheckpoints.snapshot(follower.directory.manifests().getFirst());
+        leader.fill(301, 12);
+        leader.checkpoint();
+        End end = new End();
+        follower.checkpoints.fetch("leader", 301, end);
+        fixture.run(SECOND);
+        follower.files.beforeRead(() -> {
+            follower.files.beforeRead(() -> {});
+            fixture.install(end);
+            end.incoming.close();
+            fixture.run(SECOND);
+        });
+
+        follower.checkpoints.keepOnly(old);
+        fixture.run(SECOND);
+
+        assertHasOnlyOneCheckpoint(follower);
+    }
+
+    private static void assertHasOnlyOneCheckpoint(Node node) {
+        assertThat(node.directory.manifests())
                 .singleElement()
-                .satisfies(newest -> assertThat(leader.files.files())
+                .satisfies(newest -> assertThat(node.files.files())
                         .as("the manifest and its files")
                         .hasSize(1 + newest.files().size()));
     }

@@ -180,8 +180,7 @@ public final class CheckpointWrite {
     }
 
     /**
-     * Ends the write. If the checkpoint is incomplete, this method deletes the files that the write created. This
-     * method is idempotent.
+     * Ends the write, and deletes the files that the write has created but not published. This method is idempotent.
      */
     public void abandon() throws IOException {
         if (ended) {
@@ -191,9 +190,7 @@ public final class CheckpointWrite {
         try {
             closeFile();
         } finally {
-            if (manifest == null) {
-                createdFileNames.forEach(inventory::discard);
-            }
+            createdFileNames.forEach(inventory::discard);
             if (started) {
                 inventory.endWrite();
             }
