@@ -81,6 +81,9 @@ final class FunctionInputs {
     /** The static fields that wait for the inspection of their classes' initializers, with the newest first. */
     private final Deque<Field> unread = new ArrayDeque<>();
 
+    /** The enum whose initializer this search inspects. Reading a field of that enum would run the initializer. */
+    private @Nullable Class<?> uninitializedEnum;
+
     private FunctionInputs(
             Class<?> functionClass, Set<String> hashedClasses, MutableInputs mutable, boolean acceptsMutable) {
         this.mutable = mutable;
@@ -191,6 +194,7 @@ final class FunctionInputs {
     private void checkInitializer(Class<?> type) throws Unknown, IOException, ReflectiveOperationException {
         FunctionInputs search = new FunctionInputs(functionClass, hashedClasses, new MutableInputs(), false);
         search.declaringClasses.addAll(declaringClasses);
+        search.uninitializedEnum = type.isEnum() ? type : null;
         search.add(new Member(type, INITIALIZER));
         search.run();
     }
@@ -278,7 +282,7 @@ final class FunctionInputs {
         callbacks.forEach(signature -> add(new Member(type, new Reference(Use.SPECIAL, "", signature, ""))));
     }
 
-    private void addField(Member member) throws Unknown, ReflectiveOperationException {
+    private void addField(Member member) throws Unknown, IOException, ReflectiveOperationException {
         for (Class<?> type : supertypesOf(member.owner)) {
             for (Field field : type.getDeclaredFields()) {
                 if (field.getName().equals(member.reference.name())) {
@@ -290,7 +294,10 @@ final class FunctionInputs {
         throw new NoSuchFieldException(member.reference.name());
     }
 
-    private void addField(Field field) throws Unknown, IllegalAccessException {
+    private void addField(Field field) throws Unknown, IOException, ReflectiveOperationException {
+        if (field.getDeclaringClass() == uninitializedEnum) {
+            return;
+        }
         if (Modifier.isStatic(field.getModifiers())) {
             // The compiler's own fields, such as the table of a switch, follow from the code.
             // So does the empty message in the code that Protocol Buffers generates.
@@ -304,11 +311,19 @@ final class FunctionInputs {
             for (Instance instance : List.copyOf(instances)) {
                 read(field, instance.path, instance.object);
             }
-            // The function can get any constant from its argument or from values(), and a constant may hold a setting.
-            Class<?> owner = field.getDeclaringClass();
-            for (Object constant : owner.isEnum() ? owner.getEnumConstants() : new Object[0]) {
-                addValue(owner.getName() + "." + ((Enum<?>) constant).name(), constant);
+            if (acceptsMutable && field.getDeclaringClass().isEnum()) {
+                addConstants(field.getDeclaringClass());
             }
+        }
+    }
+
+    /** The function can get any constant from its argument or from {@code values()}, and each may hold a setting. */
+    private void addConstants(Class<?> type) throws Unknown, IOException, ReflectiveOperationException {
+        if (instances.stream().noneMatch(instance -> type.isInstance(instance.object))) {
+            checkInitializer(type); // Reading the constants initializes the enum.
+        }
+        for (Object constant : type.getEnumConstants()) {
+            addValue(type.getName() + "." + ((Enum<?>) constant).name(), constant);
         }
     }
 

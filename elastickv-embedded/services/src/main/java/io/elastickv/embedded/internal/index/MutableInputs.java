@@ -6,10 +6,9 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +32,8 @@ final class MutableInputs {
             "java.util.concurrent.ConcurrentHashMap",
             "java.util.concurrent.CopyOnWriteArrayList");
 
-    /** The checks of the inputs that have not changed so far. */
-    private final Queue<Callable<Boolean>> checks = new ConcurrentLinkedQueue<>();
+    /** The checks of the inputs that have not changed so far. A field is one input, however many objects have it. */
+    private final Map<Object, List<Callable<Boolean>>> checks = new ConcurrentHashMap<>();
 
     private int inputs;
     private @Nullable String example;
@@ -50,6 +49,7 @@ final class MutableInputs {
     Object addField(Field field, @Nullable Object holder) throws IllegalAccessException {
         Object value = field.get(holder);
         add(
+                field,
                 "reads the field " + field.getDeclaringClass().getName() + "." + field.getName()
                         + ", which is not final",
                 () -> isSame(value, field.get(holder)));
@@ -67,13 +67,13 @@ final class MutableInputs {
         if (text == null) {
             return null;
         }
-        add("uses an instance of " + type, () -> Arrays.equals(elements, elementsOf(value)));
+        add(new Object(), "uses an instance of " + type, () -> Arrays.equals(elements, elementsOf(value)));
         return type + " " + text;
     }
 
-    private void add(String description, Callable<Boolean> check) {
-        checks.add(check);
-        inputs++;
+    private void add(Object input, String description, Callable<Boolean> check) {
+        checks.computeIfAbsent(input, _ -> new ArrayList<>()).add(check);
+        inputs = checks.size();
         example = example == null ? description : example;
     }
 
@@ -84,7 +84,7 @@ final class MutableInputs {
 
     /** Returns the number of inputs in which this call or an earlier call has found a change. */
     int countChanged() {
-        checks.removeIf(MutableInputs::fails);
+        checks.values().removeIf(ofInput -> ofInput.stream().anyMatch(MutableInputs::fails));
         return inputs - checks.size();
     }
 

@@ -232,6 +232,39 @@ class FunctionInputsTest {
         }
     }
 
+    private static int limit;
+
+    enum Plan {
+        FREE,
+        PAID;
+
+        static final Plan DEFAULT = FREE;
+
+        final int quota = quota();
+
+        private static int quota() {
+            return limit;
+        }
+    }
+
+    @Test
+    void anEnumIsNotInitializedEarlyIfItsConstantsReadOtherState() {
+        Version version = versionOf((Plan plan) -> plan.quota);
+        assertThat(version.proof()).isNull();
+        assertThat(version.doubt()).contains("limit");
+        limit = 100;
+        assertThat(Plan.DEFAULT.quota).isEqualTo(100);
+    }
+
+    @Test
+    void aFieldOfSeveralObjectsChangesOnlyOnce() {
+        Version version = versionOf((Tier tier) -> tier.threshold);
+        for (Tier tier : Tier.values()) {
+            tier.threshold++;
+            assertThat(version.mutable().countChanged()).isOne();
+        }
+    }
+
     static final class Lazy {
         static final String SUFFIX = Objects.requireNonNull(suffix);
     }
