@@ -96,8 +96,9 @@ final class JvmCollector implements Collector {
         long startMillis = 0;
         long endMillis = 0;
         for (GarbageCollectorMXBean bean : collectors) {
-            if (bean instanceof com.sun.management.GarbageCollectorMXBean detailed
-                    && detailed.getLastGcInfo() instanceof GcInfo cycle) {
+            GcInfo cycle =
+                    bean instanceof com.sun.management.GarbageCollectorMXBean hotSpot ? hotSpot.getLastGcInfo() : null;
+            if (cycle != null) {
                 startMillis = Math.max(startMillis, cycle.getStartTime());
                 endMillis = Math.max(endMillis, cycle.getEndTime());
             }
