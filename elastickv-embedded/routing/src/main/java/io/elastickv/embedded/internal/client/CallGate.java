@@ -5,6 +5,8 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.call.Call;
+import io.elastickv.embedded.internal.heap.HeapAccount;
+import io.elastickv.embedded.internal.heap.HeapUse;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Scheduler;
 import java.time.Duration;
@@ -28,8 +30,7 @@ public final class CallGate {
     @GuardedBy("this")
     private final Map<Runnable, Waiter> waiting = new LinkedHashMap<>();
 
-    @GuardedBy("this")
-    private long waitingBytes;
+    private final HeapAccount waitingBytes = HeapAccount.open(HeapUse.REQUESTS, Long.MAX_VALUE);
 
     @GuardedBy("this")
     private boolean open;
@@ -79,12 +80,14 @@ public final class CallGate {
                 if (free || (!needsOpen && waiting.isEmpty() && !releasing.get())) {
                     next = start;
                 } else if (!requests.isPatient()
-                        && (waiting.size() >= requests.maxOperations() || waitingBytes >= requests.maxBytes())) {
+                        && (waiting.size() >= requests.maxOperations()
+                                || waitingBytes.bytes() >= requests.maxBytes()
+                                || waitingBytes.isExceeded())) {
                     next = () -> completion.failure(new OverloadedException(problem.get(), Duration.ofMillis(100)));
                 } else {
                     // The call is added first, because the scheduler of a closed node runs the timer at once.
                     waiting.put(start, new Waiter(bytes, requests.isPatient(), completion, () -> {}));
-                    waitingBytes += bytes;
+                    waitingBytes.add(bytes);
                     Scheduler timers = requests.scheduler();
                     Runnable cancel = timers.after(Math.max(0, deadlineNanos - timers.nanoTime()), () -> fail(start));
                     waiting.replace(start, new Waiter(bytes, requests.isPatient(), completion, cancel));
@@ -114,7 +117,7 @@ public final class CallGate {
     private synchronized @Nullable Waiter remove(Runnable start) {
         Waiter waiter = waiting.remove(start);
         if (waiter != null) {
-            waitingBytes -= waiter.bytes;
+            waitingBytes.add(-waiter.bytes);
             waiter.cancelTimer.run();
         }
         return waiter;
