@@ -22,6 +22,9 @@ final class JvmCollector implements Collector {
     /** The beans that count complete collections during which the application runs. */
     private static final Set<String> CONCURRENT = Set.of("ZGC Cycles", "ZGC Major Cycles", "Shenandoah Cycles");
 
+    /** The Serial and Parallel collectors fail an allocation although these pools are empty, so they count as used. */
+    private static final Set<String> UNUSABLE = Set.of("Survivor Space", "PS Survivor Space");
+
     private static final boolean COUNTS_ALLOCATIONS =
             ModuleLayer.boot().findModule("jdk.management").isPresent();
 
@@ -73,8 +76,7 @@ final class JvmCollector implements Collector {
             boolean unrecorded = !complete && !concurrent && pool.isUsageThresholdSupported();
             MemoryUsage usage = unrecorded ? pool.getUsage() : pool.getCollectionUsage();
             if (usage != null) {
-                // A complete collection of the Parallel collector leaves no live objects in this pool.
-                used += pool.getName().equals("PS Survivor Space") ? usage.getCommitted() : usage.getUsed();
+                used += UNUSABLE.contains(pool.getName()) ? usage.getCommitted() : usage.getUsed();
             }
         }
         // A cycle leaves the objects that were allocated meanwhile, although most are garbage.
