@@ -73,15 +73,17 @@ final class ReplicationSafetyIT {
      */
     @Test
     void readsOnAnIsolatedLeaderNeitherAnswerNorAcknowledge() {
+        // A write with an unknown outcome may take effect during the next test, so no other test may use the key.
+        Bytes key = Bytes.utf8("isolated");
         for (int round = 0; round < 2; round++) {
-            cluster.store(0).put(KEY, Bytes.utf8("base" + round));
+            cluster.store(0).put(key, Bytes.utf8("base" + round));
             int leader = cluster.awaitLeaderOf(0);
             cluster.isolate(leader);
             var store = cluster.store(leader).withTimeout(Duration.ofSeconds(2)).async();
             List<CompletableFuture<?>> calls = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
-                calls.add(store.put(KEY, Bytes.utf8("isolated" + i)));
-                calls.add(store.get(KEY));
+                calls.add(store.put(key, Bytes.utf8("isolated" + i)));
+                calls.add(store.get(key));
                 calls.add(store.increment(Bytes.utf8("n"), 1));
             }
             for (CompletableFuture<?> call : calls) {
