@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,12 +118,16 @@ final class SimProcess {
     /** Creates a state machine in its state at the start of the shard's log. */
     ShardStateMachine newMachine(int shard, long epoch, SlotRanges owned) {
         ShardStore store = new MemoryStore(StorageKind.HEAP, Replica.STORAGE, owned.first(), owned.last(), KeySlot::of);
-        return new ShardStateMachine(
+        ShardStateMachine machine = new ShardStateMachine(
                 shard,
                 epoch,
                 owned,
                 slowDisk == null ? store : slowDisk.wrap(store),
                 simulation.scenario.sessionLimits);
+        // The planner uses the time that commands take, which must be the same in each run.
+        AtomicLong workNanos = new AtomicLong();
+        machine.meter().timeWith(() -> workNanos.addAndGet(8_000));
+        return machine;
     }
 
     private void readFromDisk(Runnable task) {
