@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -95,14 +97,14 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
     /** Returns whether another stream can be read, and throws an exception if the named stream does not exist. */
     private boolean failsAlone(String name, BrokenException failure) throws DamagedLogException {
         try {
-            List<String> streams = failure.getCause() instanceof NoSuchFileException ? List.of() : place.wholeStreams();
-            if (streams.contains(name)) {
-                return othersWork(
-                        streams.stream()
-                                .filter(one -> !one.equals(name) && StreamName.parse(one) != null)
-                                .sorted()
-                                .toList(),
-                        failure);
+            if (!(failure.getCause() instanceof NoSuchFileException)
+                    && place.wholeStreams().contains(name)) {
+                // The meeting place also lists streams that are still being written, and those must not be read.
+                Set<String> others = new TreeSet<>(
+                        ShippedLog.trustingHead(place, place.read(LogHead.NAME).orElse(null))
+                                .streams());
+                others.remove(name);
+                return othersWork(List.copyOf(others), failure);
             }
             // A volume that is not mounted has no records either.
             if (place.read(LogHead.NAME).isEmpty() && place.read(LogHead.COPY).isEmpty()) {

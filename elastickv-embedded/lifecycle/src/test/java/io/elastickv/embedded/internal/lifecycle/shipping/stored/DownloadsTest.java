@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.file.NoSuchFileException;
-import java.util.List;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,9 +28,13 @@ final class DownloadsTest {
     private final AtomicInteger attempts = new AtomicInteger();
 
     @BeforeEach
-    void storeTwoSegments() {
-        place.compareAndSet(LogHead.NAME, null, "head");
-        for (String name : List.of(NAME, "log-1-00-1")) {
+    void storeThreeSegments() {
+        LogHead head = new LogHead();
+        head.base = new RestorePoint.Base("log-1-00-base1", new TreeMap<>(), 0, 0);
+        head.segmentWriters.put(0L, "1-00");
+        head.nextSegment = 3;
+        place.compareAndSet(LogHead.NAME, null, head.toText(LogHead.NAME));
+        for (String name : head.segmentNames(0, 3)) {
             place.streams.put(name, LogItems.wrap(name, 1, out -> out.putRaw(CONTENT)));
         }
     }
@@ -110,8 +116,22 @@ final class DownloadsTest {
 
     @Test
     void aSecondUnreadableStreamDoesNotHideTheDamage() {
-        place.streams.put("log-1-00-2", CONTENT);
         assertThatThrownBy(() -> read(failing(name -> !name.equals("log-1-00-1"), new IOException("archived"))))
                 .isInstanceOf(DamagedLogException.class);
+    }
+
+    @Test
+    void aStreamThatIsStillBeingWrittenIsNotProbed() {
+        place.streams.put("log-1-00-3", new byte[0]);
+        Set<String> opened = new HashSet<>();
+
+        assertThatThrownBy(() -> read(failing(
+                        name -> {
+                            opened.add(name);
+                            return name.equals(NAME);
+                        },
+                        new IOException("archived"))))
+                .isInstanceOf(DamagedLogException.class);
+        assertThat(opened).containsExactlyInAnyOrder(NAME, "log-1-00-1", "log-1-00-2");
     }
 }
