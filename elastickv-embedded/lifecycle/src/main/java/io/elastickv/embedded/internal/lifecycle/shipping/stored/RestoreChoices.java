@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Chooses the newest state that a restore has not yet found to be damaged. Not thread-safe. */
 public final class RestoreChoices {
+    private final LogHistory history;
     private final List<RestorePoint> known;
     private final Set<RestorePoint> left = new LinkedHashSet<>();
     private final boolean acceptsOlder;
@@ -14,11 +15,12 @@ public final class RestoreChoices {
 
     /** Creates the choices, which are only the ways to the newest state unless {@code acceptsOlder} is set. */
     public RestoreChoices(ShippedLog log, boolean acceptsOlder) {
+        this.history = log.head.history;
         this.known = log.head.kept();
         this.acceptsOlder = acceptsOlder;
         List<RestorePoint> listed = log.head.listed();
         (acceptsOlder ? known : listed.subList(Math.max(0, listed.size() - 1), listed.size()))
-                .forEach(point -> left.addAll(log.head.history.waysTo(point)));
+                .forEach(point -> left.addAll(history.waysTo(point)));
     }
 
     /** Returns the state to try next, or null. */
@@ -40,17 +42,18 @@ public final class RestoreChoices {
     /** Drops the states that share the damage, and adds the last state before the damage. */
     public void onDamage(DamagedLogException damage) {
         RestorePoint last = reached;
-        // Before the first known state of a base, some snapshots may be ahead of the log.
-        if (acceptsOlder
-                && last != null
-                && known.stream()
-                        .anyMatch(
-                                point -> point.base().equals(last.base()) && point.endSegment() <= last.endSegment())) {
-            left.add(last);
+        if (acceptsOlder && last != null) {
+            history.waysTo(last).stream().filter(this::followsKnownState).forEach(left::add);
         }
         StreamName name = StreamName.parse(damage.part());
         if (name != null) {
             left.removeIf(name::isPartOf);
         }
+    }
+
+    /** Before the first known state of a base, some snapshots may be ahead of the log. */
+    private boolean followsKnownState(RestorePoint way) {
+        return known.stream()
+                .anyMatch(point -> point.base().equals(way.base()) && point.endSegment() <= way.endSegment());
     }
 }

@@ -113,6 +113,24 @@ final class LogHistoryTest {
     }
 
     @Test
+    void theSpareRestoresTheSegmentsThatWereWrittenDuringADamagedBase() throws IOException {
+        RestorePoint.Base spare = writer.log().points().getLast().base();
+        ShippedLogWriter.BaseStart start = writer.beginBase(0);
+        for (int segment = 0; segment < 2; segment++) {
+            writer.commit(++now, Map.of(), List.of());
+            writer.settle();
+        }
+        writer.publish(start, new TreeMap<>(Map.of(0, 1)), 1, now, retention);
+        long second = start.firstSegment() + 1;
+        RestoreChoices choices = new RestoreChoices(writer.log(), true);
+
+        choices.onReached(new RestorePoint(choices.next().base(), second, now - 1));
+        choices.onDamage(new DamagedLogException(writer.log().head.segmentName(second), "is missing", null));
+
+        assertThat(choices.next()).isEqualTo(new RestorePoint(spare, second, now - 1));
+    }
+
+    @Test
     void aTailRecordThatHasGoneBackIsDamage() throws IOException {
         passAMinute(true);
         MeetingStore.Entry old = place.records.get("log-tail-1");
