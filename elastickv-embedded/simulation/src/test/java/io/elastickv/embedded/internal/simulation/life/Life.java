@@ -235,14 +235,16 @@ final class Life {
         for (Episode episode : episodes) {
             trace("episode " + episode);
             int gaps = log.gaps;
+            // A shipper whose call still hangs has yet to notice the gaps of the previous episode.
+            boolean allowsGap = hasSmallWriteAheadLog
+                    || !Episode.PLANNED.contains(episode)
+                    || instances.stream().anyMatch(Instance::isImpaired);
             shards = chance(4) ? random.nextInt(1, 4) : shards;
             traffic.reshapes = episode != Episode.BAD_IMAGE && chance(2);
             episode.run(this);
             traffic.reshapes = false;
             settle();
-            check(
-                    log.gaps == gaps || hasSmallWriteAheadLog || !Episode.PLANNED.contains(episode),
-                    () -> "a new base is needless");
+            check(log.gaps == gaps || allowsGap, () -> "a new base is needless");
             if (hasTraffic) {
                 traffic.audit(pick(instances));
             }
