@@ -89,7 +89,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             return;
         }
         stalls.received(in.readableBytes());
-        received.append(in, ctx.alloc());
+        received.append(in);
         parse();
     }
 

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.server;
 
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +27,10 @@ final class UnparsedInput {
 
     /**
      * Appends received bytes to the unparsed input. The input accumulates on the heap, because in many containers the
-     * direct memory limit is smaller than one large value.
+     * direct memory limit is smaller than one large value. The buffer is not pooled, because Netty's pool would keep 4
+     * MiB of the heap for each event loop.
      */
-    void append(ByteBuf in, ByteBufAllocator allocator) {
+    void append(ByteBuf in) {
         ByteBuf before = received;
         if (before == null) {
             received = in;
@@ -38,7 +39,7 @@ final class UnparsedInput {
         try {
             ByteBuf all = before;
             if (before.isDirect()) {
-                all = allocator.heapBuffer(before.readableBytes() + in.readableBytes());
+                all = Unpooled.buffer(before.readableBytes() + in.readableBytes());
                 all.writeBytes(before);
                 received = all;
                 before.release();
