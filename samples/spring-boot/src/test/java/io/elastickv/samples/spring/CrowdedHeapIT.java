@@ -108,6 +108,11 @@ class CrowdedHeapIT {
         } catch (Exception | AssertionError e) {
             for (int i = 0; i < processes.size(); i++) {
                 System.out.println("The log of instance " + (i + 1) + ":\n" + Files.readString(logOf(i)));
+                Path collections = directory.resolve("gc-" + (i + 1));
+                if (Files.exists(collections)) {
+                    List<String> lines = Files.readAllLines(collections);
+                    lines.subList(Math.max(0, lines.size() - 200), lines.size()).forEach(System.out::println);
+                }
             }
             throw e;
         }
@@ -163,6 +168,7 @@ class CrowdedHeapIT {
                         "-Xmx256m",
                         "-XX:+Use" + collector + "GC",
                         "-XX:+ExitOnOutOfMemoryError",
+                        "-Xlog:gc:file=gc-" + (i + 1),
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
