@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.shared;
 
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.ElastickvNode;
+import org.jspecify.annotations.Nullable;
+
 /**
  * An API object that forwards its calls to another API object, for example to measure the calls. A transaction accepts
  * only the original maps and key ranges that a node has created. If the transaction is given a wrapper, the transaction
@@ -17,5 +21,14 @@ public interface Wrapper {
     @SuppressWarnings("unchecked")
     static <T> T unwrap(T object) {
         return object instanceof Wrapper wrapper ? unwrap((T) wrapper.wrapped()) : object;
+    }
+
+    /** Returns the original admin of a node, or null if the node has no admin. The node may be a wrapper or a proxy. */
+    static @Nullable ClusterAdmin adminOf(ElastickvNode node) {
+        try {
+            return unwrap(unwrap(node).admin());
+        } catch (UnsupportedOperationException e) {
+            return null;
+        }
     }
 }

@@ -29,13 +29,7 @@ public interface CacheRoom {
 
     /** Returns the service of a node, which may be a {@link Wrapper}. */
     static CacheRoom of(ElastickvNode node) {
-        try {
-            return Wrapper.unwrap(Wrapper.unwrap(node).admin()) instanceof Provider provider
-                    ? provider.cacheRoom()
-                    : UNAVAILABLE;
-        } catch (UnsupportedOperationException e) {
-            return UNAVAILABLE;
-        }
+        return Wrapper.adminOf(node) instanceof Provider provider ? provider.cacheRoom() : UNAVAILABLE;
     }
 
     /**

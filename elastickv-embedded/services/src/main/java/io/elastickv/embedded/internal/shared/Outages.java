@@ -20,13 +20,7 @@ public interface Outages {
 
     /** Returns the service of a node, which may be a {@link Wrapper}. */
     static Outages of(ElastickvNode node) {
-        try {
-            return Wrapper.unwrap(Wrapper.unwrap(node).admin()) instanceof Provider provider
-                    ? provider.outages()
-                    : UNAVAILABLE;
-        } catch (UnsupportedOperationException e) {
-            return UNAVAILABLE;
-        }
+        return Wrapper.adminOf(node) instanceof Provider provider ? provider.outages() : UNAVAILABLE;
     }
 
     /** Returns whether the shard of a store key is known not to serve writes, or reads. */
