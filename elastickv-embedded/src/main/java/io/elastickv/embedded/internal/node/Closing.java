@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.node.base.InterruptFlag;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.shared.InterruptFlag;
 import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

@@ -1,5 +1,6 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -71,12 +72,8 @@ final class ChannelThreads extends DefaultThreadFactory {
 
     /** Waits until a thread has ended or the deadline has passed. Preserves the caller's interrupt status. */
     static void join(Thread thread, long deadlineNanos) {
-        try {
-            if (!thread.equals(Thread.currentThread())) {
-                TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNanos - System.nanoTime());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!thread.equals(Thread.currentThread())) {
+            Uninterruptibly.join(thread, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime()));
         }
     }
 }

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.shared.InterruptFlag;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -83,13 +84,8 @@ final class BlockingLog {
      * the file.
      */
     private static <T> T withoutInterrupt(Supplier<T> action) {
-        boolean interrupted = Thread.interrupted();
-        try {
+        try (InterruptFlag _ = InterruptFlag.aside()) {
             return action.get();
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -32,18 +32,8 @@ final class AdapterThreads implements ThreadFactory {
      * <p>Waits for the result, even if the calling thread is interrupted.
      */
     <T> T callOnNewThread(Supplier<T> action) {
-
-        try {
-            return CompletableFuture.supplyAsync(action, task -> newThread(task).start())
-                    .join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RuntimeException failure) {
-                throw failure;
-            }
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw e;
-        }
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Uninterruptibly.run(prefix + count.getAndIncrement(), () -> result.complete(action.get()));
+        return result.join();
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.embedded.internal.shared.Causes;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.security.cert.CertificateException;
@@ -15,7 +16,7 @@ final class TlsFailures {
 
     static Refusal refusal(Throwable failure) {
         Refusal found = Refusal.HANDSHAKE_FAILED;
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : Causes.of(failure)) {
             // Some causes of a failed handshake have no exception type of their own, so this class recognizes them by
             // the text of the exception's message. If a later JDK changes the text, nothing breaks. The failure is
             // merely reported with less specific advice.
@@ -35,10 +36,7 @@ final class TlsFailures {
     }
 
     static String detail(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
+        Throwable root = Causes.of(failure).getLast();
         if (root instanceof NotSslRecordException) {
             // The exception's message may quote the received bytes, which may contain a password.
             return "not a TLS record";

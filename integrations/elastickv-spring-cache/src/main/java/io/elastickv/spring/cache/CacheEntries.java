@@ -26,6 +26,7 @@ import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
+import io.elastickv.embedded.internal.shared.InterruptFlag;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.Outages;
 import io.elastickv.embedded.internal.shared.PendingLoads;
@@ -342,9 +343,8 @@ final class CacheEntries implements BackgroundWrites.Target {
         return memory.writeIfRoomAsync(key, marked, old, () -> map.async().put(key, marked))
                 .handle((written, failure) -> {
                     boolean stored = count(failure == null ? written.isPresent() : refused(failure));
-                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-                    if (state && cause != null && FullNode.isRefusal(cause)) {
-                        stateRefused.log(cause);
+                    if (state && failure != null && FullNode.isRefusal(Futures.cause(failure))) {
+                        stateRefused.log(Futures.cause(failure));
                         return Optional.<VersionedValue>empty();
                     }
                     return Optional.ofNullable(stored ? null : before.values().get(map.storeKey(key)));
@@ -523,15 +523,10 @@ final class CacheEntries implements BackgroundWrites.Target {
      * the marker does no harm and expires later.
      */
     private void abort(Marker marker) {
-        boolean interrupted = Thread.interrupted();
-        try {
+        try (InterruptFlag _ = InterruptFlag.aside()) {
             markers.abort(marker);
         } catch (ElastickvException e) {
             LOG.debug("A load marker of " + map.name() + " could not be deleted. The marker will expire.", e);
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 

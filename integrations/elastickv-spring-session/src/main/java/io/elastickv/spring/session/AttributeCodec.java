@@ -5,6 +5,7 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.shared.Causes;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -15,14 +16,12 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class AttributeCodec {
     private static final Log LOG = LogFactory.getLog(ElastickvSessionRepository.class);
     private static final int MAX_REPORTS = 1_000;
-    private static final int MAX_CAUSES = 10;
     private static final String CLASS_NAME = "([\\w$]+(?:[./][\\w$]+)*)";
 
     /** Matches the class name in the message of an exception from the JVM. */
@@ -85,9 +83,7 @@ final class AttributeCodec {
         try {
             return codec.decode(bytes);
         } catch (Exception | LinkageError | AssertionError | StackOverflowError e) {
-            List<Throwable> causes = Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
-                    .limit(MAX_CAUSES)
-                    .toList();
+            List<Throwable> causes = Causes.of(e);
             for (Throwable cause : causes) {
                 // Spring's deserializer wraps every error. A lack of memory says nothing about the attribute.
                 if (cause instanceof OutOfMemoryError error) {

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.shared;
 
 import java.time.Duration;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +22,10 @@ public final class Uninterruptibly {
         long startNanos = System.nanoTime();
         boolean interrupted = false;
         try {
-            while (true) {
+            // The first wait does not depend on the real time, which would make the simulation irreproducible.
+            for (long left = nanos; ; left = nanos - (System.nanoTime() - startNanos)) {
                 try {
-                    return wait.await(nanos - (System.nanoTime() - startNanos), TimeUnit.NANOSECONDS);
+                    return wait.await(left, TimeUnit.NANOSECONDS);
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }
@@ -33,6 +35,11 @@ public final class Uninterruptibly {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /** Waits at most {@code seconds} for an executor that has been shut down, and returns whether it has ended. */
+    public static boolean awaitEnd(ExecutorService executor, int seconds) {
+        return await(TimeUnit.SECONDS.toNanos(seconds), executor::awaitTermination);
     }
 
     /** Waits at most {@code millis} for a thread to end. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.meeting;
 
+import io.elastickv.embedded.internal.shared.Causes;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
@@ -116,8 +117,6 @@ public enum DatabaseFailure {
             "Enlarge the pool, set elastickv.meeting-place-url, or pass a separate DataSource to MeetingPlace.jdbc";
 
     /** The limit ends a chain of causes that forms a cycle. */
-    private static final int MAX_CAUSES = 16;
-
     @SuppressWarnings("ImmutableEnumChecker") // The predicates have no state.
     private final Predicate<Throwable> sign;
 
@@ -130,9 +129,7 @@ public enum DatabaseFailure {
 
     /** Returns the kind of a failure, or an empty optional if neither the failure nor its causes reveal the kind. */
     static Optional<DatabaseFailure> of(Throwable failure) {
-        List<Throwable> chain = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
-                .toList();
+        List<Throwable> chain = Causes.of(failure);
         return Stream.of(values())
                 .filter(kind -> chain.stream().anyMatch(kind.sign))
                 .findFirst();

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.meeting;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -378,10 +379,6 @@ final class KeptConnection {
             notifyAll();
         }
         threads.shutdownNow();
-        try {
-            threads.awaitTermination(500, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Uninterruptibly.await(TimeUnit.MILLISECONDS.toNanos(500), threads::awaitTermination);
     }
 }

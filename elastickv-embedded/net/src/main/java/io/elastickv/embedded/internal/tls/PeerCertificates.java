@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.tls;
 
 import io.elastickv.embedded.internal.common.HostNames;
+import io.elastickv.embedded.internal.shared.Causes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -118,12 +119,8 @@ public final class PeerCertificates {
      */
     public static String explain(SSLException failure, TlsSession session) {
         X509Certificate own = session.ownCertificate();
-        Throwable root = failure;
-        boolean refusedHere = false;
-        while (root.getCause() != null) {
-            root = root.getCause();
-            refusedHere |= root instanceof CertificateException;
-        }
+        Throwable root = Causes.of(failure).getLast();
+        boolean refusedHere = Causes.of(failure).stream().anyMatch(CertificateException.class::isInstance);
         String detail = " (" + root.getMessage() + ")";
         if (root instanceof CertificateExpiredException) {
             return "its certificate has expired" + detail + ": renew it";

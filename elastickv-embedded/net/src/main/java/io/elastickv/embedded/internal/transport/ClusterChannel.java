@@ -321,11 +321,7 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
             }
             links.close();
             stopLinks();
-            try {
-                monitor.stop();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            monitor.stop();
             for (Link link : links.all()) {
                 link.failAll();
             }
@@ -353,13 +349,7 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         for (Link link : links.all()) {
             link.stop();
         }
-        for (Link link : links.all()) {
-            try {
-                link.join(2_000);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        links.all().forEach(link -> link.join(2_000));
     }
 
     // The following methods are used by NodeRpc.

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.handshake.HandshakeRefusedException;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.transport.Outbox.OutFrame;
 import io.elastickv.embedded.internal.transport.Outbox.Transfer;
 import io.elastickv.embedded.internal.transport.PendingCalls.Call;
@@ -190,8 +191,8 @@ public final class Link {
         LockSupport.unpark(sender);
     }
 
-    void join(long millis) throws InterruptedException {
-        sender.join(millis);
+    void join(long millis) {
+        Uninterruptibly.join(sender, millis);
     }
 
     /** Returns whether a write is in progress, which the peer may be blocking. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
@@ -90,11 +91,11 @@ public final class LinkMonitor {
         thread.start();
     }
 
-    void stop() throws InterruptedException {
+    void stop() {
         stopped = true;
         LockSupport.unpark(thread);
         if (Thread.currentThread() != thread) {
-            thread.join(2_000);
+            Uninterruptibly.join(thread, 2_000);
         }
         runTasks();
     }

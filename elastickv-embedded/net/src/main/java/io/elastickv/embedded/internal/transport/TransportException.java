@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.shared.Causes;
 import java.net.BindException;
 import java.net.UnknownHostException;
 
@@ -32,7 +33,7 @@ public final class TransportException extends Exception {
                             + " Set the node's address to a name or IP address of one of its interfaces",
                     e);
         }
-        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : Causes.of(e)) {
             if (cause instanceof BindException) {
                 String message = String.valueOf(cause.getMessage());
                 return message.contains("not a valid interface")

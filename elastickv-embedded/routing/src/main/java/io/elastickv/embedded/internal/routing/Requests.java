@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.shared.CallWait;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -369,11 +370,7 @@ public final class Requests {
     }
 
     private static long boundedNanos(ReadConsistency consistency) {
-        try {
-            return Math.min(consistency.maxStaleness().toNanos(), Long.MAX_VALUE - 1);
-        } catch (ArithmeticException e) {
-            return Long.MAX_VALUE - 1;
-        }
+        return Math.min(TimeUnit.NANOSECONDS.convert(consistency.maxStaleness()), Long.MAX_VALUE - 1);
     }
 
     public Scheduler scheduler() {

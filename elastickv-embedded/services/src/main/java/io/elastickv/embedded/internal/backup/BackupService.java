@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,7 +34,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -312,13 +312,8 @@ public final class BackupService implements Backups, AutoCloseable {
      */
     public void awaitEnd() {
         writer.shutdown();
-        try {
-            if (!writer.awaitTermination(5, TimeUnit.SECONDS)) {
-                writer.shutdownNow();
-            }
-        } catch (InterruptedException e) {
+        if (!Uninterruptibly.awaitEnd(writer, 5)) {
             writer.shutdownNow();
-            Thread.currentThread().interrupt();
         }
     }
 }

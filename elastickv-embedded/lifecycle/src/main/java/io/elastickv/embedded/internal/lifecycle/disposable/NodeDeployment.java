@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.replicas.directory.LeaseMark;
 import io.elastickv.embedded.internal.replicas.directory.NodeDirectory;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import io.elastickv.embedded.internal.shared.MeetingStore;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -423,11 +424,7 @@ public final class NodeDeployment {
             dataIsNeeded = !await(meeting.ended().thenApplyAsync(ended -> meeting.unlist(), jobs), UNLIST_NANOS);
         }
         jobs.shutdownNow();
-        try {
-            jobs.awaitTermination(1, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Uninterruptibly.awaitEnd(jobs, 1);
         if (late != null) {
             late.discard(directory(), config.environment(), config.name());
         } else if (!dataIsNeeded) {

@@ -30,6 +30,7 @@ import io.elastickv.embedded.internal.replicas.replica.NodeContext;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -392,14 +393,8 @@ final class DriverHost implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdownNow();
-        try {
-            if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {
-                LOG.warn(
-                        "node {}: the placement driver did not stop within 2 seconds; the node continues closing",
-                        self);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Uninterruptibly.awaitEnd(thread, 2)) {
+            LOG.warn("node {}: the placement driver did not stop within 2 seconds; the node continues closing", self);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -148,15 +149,10 @@ final class LogReader {
             return;
         }
         executor.shutdown();
-        try {
-            if (Thread.currentThread() != thread && executor.awaitTermination(10, TimeUnit.SECONDS)) {
-                closeFiles();
-            } else {
-                LOG.warn(
-                        "node {}: the log reader thread has not stopped, so its files remain open", options.nodeName());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (Thread.currentThread() != thread && Uninterruptibly.awaitEnd(executor, 10)) {
+            closeFiles();
+        } else {
+            LOG.warn("node {}: the log reader thread has not stopped, so its files remain open", options.nodeName());
         }
     }
 

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.Slowdown;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
@@ -281,18 +282,14 @@ public final class NodeThreads implements AutoCloseable {
         diskWatch.shutdownNow();
         readers.shutdown();
         callbackPool.shutdown();
-        try {
-            // The waits are bounded because a user's callback may block forever.
-            readers.awaitTermination(2, TimeUnit.SECONDS);
-            control.awaitTermination(1, TimeUnit.SECONDS);
-            serving.awaitTermination(1, TimeUnit.SECONDS);
-            splits.awaitTermination(5, TimeUnit.SECONDS);
-            upkeep.awaitTermination(1, TimeUnit.SECONDS);
-            if (!background.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("a checkpoint is still being written or read after 10 s; the node closes anyway");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        // The waits are bounded because a user's callback may block forever.
+        Uninterruptibly.awaitEnd(readers, 2);
+        Uninterruptibly.awaitEnd(control, 1);
+        Uninterruptibly.awaitEnd(serving, 1);
+        Uninterruptibly.awaitEnd(splits, 5);
+        Uninterruptibly.awaitEnd(upkeep, 1);
+        if (!Uninterruptibly.awaitEnd(background, 10)) {
+            LOG.warn("a checkpoint is still being written or read after 10 s; the node closes anyway");
         }
     }
 }

@@ -27,12 +27,12 @@ import io.elastickv.embedded.internal.routing.leader.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
@@ -179,15 +179,7 @@ public record NodeParts(
             work.accept(pool);
         } finally {
             pool.shutdown();
-            awaitEnd(pool);
-        }
-    }
-
-    private static void awaitEnd(ExecutorService pool) {
-        try {
-            pool.awaitTermination(1, TimeUnit.SECONDS); // All tasks have finished, so the threads only need to exit.
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            Uninterruptibly.awaitEnd(pool, 1); // All tasks have finished, so the threads only need to exit.
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.engine;
 
+import io.elastickv.embedded.internal.shared.Causes;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -59,10 +60,7 @@ public enum StorageKind {
     }
 
     private static String explain(Throwable failure) {
-        Throwable cause = failure;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = Causes.of(failure).getLast();
         return message(
                 "Chronicle Map failed its check with " + cause,
                 cause instanceof UnsupportedOperationException

@@ -1,4 +1,4 @@
-package io.elastickv.embedded.internal.node.base;
+package io.elastickv.embedded.internal.shared;
 
 import java.nio.channels.ClosedByInterruptException;
 
@@ -22,23 +22,14 @@ public final class InterruptFlag implements AutoCloseable {
         return new InterruptFlag();
     }
 
-    /** Returns whether {@code failure} was caused by an interrupt of the thread. */
-    public static boolean isCauseOf(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof ClosedByInterruptException || cause instanceof InterruptedException) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /**
      * Returns the exception to throw when a node has failed to start. If an interrupt caused {@code failure}, the
      * result says so, because {@code failure} itself would look like a disk error. Otherwise the result is
      * {@code failure}.
      */
     public static IllegalStateException explainStartFailure(String node, IllegalStateException failure) {
-        return isCauseOf(failure)
+        return Causes.of(failure).stream()
+                        .anyMatch(e -> e instanceof ClosedByInterruptException || e instanceof InterruptedException)
                 ? new IllegalStateException(
                         "node " + node + " did not start: the starting thread was interrupted", failure)
                 : failure;
