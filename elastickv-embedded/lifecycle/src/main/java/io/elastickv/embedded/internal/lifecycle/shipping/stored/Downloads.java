@@ -97,13 +97,13 @@ record Downloads(MeetingStore place, Environment environment, int patience, Bool
     /** Returns whether another stream can be read, and throws an exception if the named stream does not exist. */
     private boolean failsAlone(String name, BrokenException failure) throws DamagedLogException {
         try {
-            if (!(failure.getCause() instanceof NoSuchFileException)
-                    && place.wholeStreams().contains(name)) {
+            Set<String> others =
+                    new TreeSet<>(failure.getCause() instanceof NoSuchFileException ? List.of() : place.wholeStreams());
+            if (others.remove(name)) {
                 // The meeting place also lists streams that are still being written, and those must not be read.
-                Set<String> others = new TreeSet<>(
+                others.retainAll(
                         ShippedLog.trustingHead(place, place.read(LogHead.NAME).orElse(null))
                                 .streams());
-                others.remove(name);
                 return othersWork(List.copyOf(others), failure);
             }
             // A volume that is not mounted has no records either.

@@ -28,11 +28,11 @@ final class DownloadsTest {
     private final AtomicInteger attempts = new AtomicInteger();
 
     @BeforeEach
-    void storeThreeSegments() {
+    void storeThreeOfTenSegments() {
         LogHead head = new LogHead();
         head.base = new RestorePoint.Base("log-1-00-base1", new TreeMap<>(), 0, 0);
         head.segmentWriters.put(0L, "1-00");
-        head.nextSegment = 3;
+        head.nextSegment = 10;
         place.compareAndSet(LogHead.NAME, null, head.toText(LogHead.NAME));
         for (String name : head.segmentNames(0, 3)) {
             place.streams.put(name, LogItems.wrap(name, 1, out -> out.putRaw(CONTENT)));
@@ -122,7 +122,7 @@ final class DownloadsTest {
 
     @Test
     void aStreamThatIsStillBeingWrittenIsNotProbed() {
-        place.streams.put("log-1-00-3", new byte[0]);
+        place.streams.put("log-1-00-10", new byte[0]);
         Set<String> opened = new HashSet<>();
 
         assertThatThrownBy(() -> read(failing(
