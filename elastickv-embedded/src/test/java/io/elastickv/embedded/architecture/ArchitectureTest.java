@@ -24,6 +24,8 @@ import io.elastickv.api.OperationInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.shared.Causes;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;
@@ -196,7 +198,8 @@ final class ArchitectureTest {
                                 .or(in("handshake"))
                                 .or(in("tls"))
                                 .or(in("common"))
-                                .or(in("heap"))))));
+                                .or(in("heap"))
+                                .or(JavaClass.Predicates.belongToAnyOf(Causes.class, Uninterruptibly.class))))));
     }
 
     @Test

@@ -116,7 +116,6 @@ public enum DatabaseFailure {
     static final String ENLARGE_POOL =
             "Enlarge the pool, set elastickv.meeting-place-url, or pass a separate DataSource to MeetingPlace.jdbc";
 
-    /** The limit ends a chain of causes that forms a cycle. */
     @SuppressWarnings("ImmutableEnumChecker") // The predicates have no state.
     private final Predicate<Throwable> sign;
 
