@@ -125,8 +125,9 @@ final class RecordPoller {
             return Fitness.NONE;
         }
         NodeView view = node.view();
+        // Until the groups are rebuilt, the catalog may be unable to cancel a drain or to admit another node.
         boolean stays = view.members().containsKey(context.name())
-                && !view.draining().contains(context.name())
+                && !(view.draining().contains(context.name()) && view.hasStayingMemberBesides(context.name()))
                 && !driver.ask(life -> life.hasReached(LifecycleCore.State.DRAINING));
         return stays ? Fitness.STAYING : Fitness.STOPPING;
     }

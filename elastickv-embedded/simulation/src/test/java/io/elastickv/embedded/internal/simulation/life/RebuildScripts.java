@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.replicas.replica.ShardHost;
 import java.time.Duration;
 import java.util.List;
@@ -99,6 +100,33 @@ interface RebuildScripts {
             life.messages.failingMethods = Set.of();
             life.settle();
             assertThat(survivor.read()).isEqualTo(BEFORE);
+        });
+    }
+
+    @Test
+    default void theOnlySurvivorRebuildsAShardAlthoughItIsDraining() {
+        script(life -> {
+            life.acceptsLoss = true;
+            life.network.fixDelay(SECOND / 500);
+            life.settings = builder -> builder.replicationFactor(1);
+            List<Instance> all = life.startSettled(3);
+            Instance survivor = all.get(0);
+            survivor.tell(node -> node.admin().setAutomation(Automation.REPAIRS, PATIENCE));
+            move(all.get(1), 0);
+            move(survivor, 1);
+            life.log.awaitShipped(10 * SECOND);
+            var _ = CompletableFuture.runAsync(
+                    () -> survivor.node.admin().drainNode(survivor.hostName(), PATIENCE), survivor::soon);
+            life.awaitClosely(() -> NodeInspection.catalog((EmbeddedNode) survivor.node)
+                            .nodes()
+                            .get(survivor.hostName())
+                            .lifecycle()
+                    == NodeState.Lifecycle.DRAINING);
+
+            life.allowLoss();
+            all.subList(1, 3).forEach(Instance::end);
+            life.startSome(1);
+            life.eventually(() -> assertThat(life.serving(life.instances)).isPositive());
         });
     }
 
