@@ -303,8 +303,9 @@ final class StoredLogChecks {
     void awaitSilence() {
         life.isIdle = true;
         changedNanos = life.now();
-        // Two bases follow the last entry, and the period before the spare expires one interval later.
-        long upkeepNanos = 3 * life.backupInterval.toNanos() + 10 * SECOND;
+        // Two bases follow the last entry, and the period before the spare expires one interval later. The first
+        // base waits longer if an instance with a later clock has written the previous base.
+        long upkeepNanos = 3 * life.backupInterval.toNanos() + 10 * SECOND + 2 * life.maxClockErrorMillis * MILLI;
         life.await(
                 "an idle cluster keeps writing",
                 240 * SECOND + upkeepNanos,
