@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyRange;
@@ -39,10 +40,20 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests that transactions read consistent snapshots of keys and ranges, and what these reads cost. */
 final class TransactionReadsIT extends ServicesFixture {
+
+    /** Makes no two-phase commits, whose cleanup in the background would be counted in a later test. */
+    private ElastickvNode counted;
+
+    @BeforeAll
+    void startTheCountedClient() {
+        counted = cluster.startClient("counted");
+        awaitThirdVersion(counted);
+    }
 
     private PartitionedMap<String, Long, Long> partitioned(String name) {
         return node.partitionedMap(name, Codecs.utf8(), OrderedCodecs.int64(), Codecs.int64());
@@ -89,9 +100,15 @@ final class TransactionReadsIT extends ServicesFixture {
     }
 
     private long requestsOf(Consumer<Transaction> body) {
-        long before = client.callMetrics().operations();
-        assertThat(attemptsOf(body, () -> {}, tx -> {})).isOne();
-        return client.callMetrics().operations() - before;
+        long before = counted.callMetrics().operations();
+        AtomicInteger attempts = new AtomicInteger();
+        counted.store().transact(tx -> {
+            attempts.incrementAndGet();
+            body.accept(tx);
+            return null;
+        });
+        assertThat(attempts).hasValue(1);
+        return counted.callMetrics().operations() - before;
     }
 
     @Test
