@@ -53,6 +53,8 @@ import io.elastickv.embedded.internal.replicas.directory.CheckedText;
 import io.elastickv.embedded.internal.replicas.directory.DataDirectory;
 import io.elastickv.embedded.internal.routing.UpgradeDelay;
 import io.elastickv.embedded.internal.routing.leader.MemoryLimits;
+import io.elastickv.embedded.internal.shared.InterruptFlag;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
@@ -135,7 +137,10 @@ final class EngineSeamTest {
             MemoryLimits.class,
             NodeNames.class,
             PlanSettings.class,
-            Writable.class);
+            Writable.class,
+            // Interrupts
+            InterruptFlag.class,
+            Uninterruptibly.class);
 
     @Test
     void theEngineUsesOnlyTheAllowedInternalTypes() {
