@@ -22,7 +22,7 @@ public final class Uninterruptibly {
         long startNanos = System.nanoTime();
         boolean interrupted = false;
         try {
-            // The first wait does not depend on the real time, which would make the simulation irreproducible.
+            // The first wait gets the exact timeout, because the real clock would make the simulation irreproducible.
             for (long left = nanos; ; left = nanos - (System.nanoTime() - startNanos)) {
                 try {
                     return wait.await(left, TimeUnit.NANOSECONDS);

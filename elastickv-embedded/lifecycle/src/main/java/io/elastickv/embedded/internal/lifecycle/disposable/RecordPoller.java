@@ -125,7 +125,8 @@ final class RecordPoller {
             return Fitness.NONE;
         }
         NodeView view = node.view();
-        // Until the groups are rebuilt, the catalog may be unable to cancel a drain or to admit another node.
+        // A draining node counts as staying if no other member stays. Until the groups are rebuilt, the catalog may be
+        // unable to cancel the drain or to admit another node.
         boolean stays = view.members().containsKey(context.name())
                 && !(view.draining().contains(context.name()) && view.hasStayingMemberBesides(context.name()))
                 && !driver.ask(life -> life.hasReached(LifecycleCore.State.DRAINING));
