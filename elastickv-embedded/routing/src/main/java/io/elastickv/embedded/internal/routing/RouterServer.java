@@ -41,6 +41,9 @@ final class RouterServer {
     /** Equal to the attempt timeout of {@link ShardClient}. */
     private static final long RELAY_TIMEOUT_NANOS = 2_000_000_000L;
 
+    /** An answer gets only a part of the free heap, because it is copied three times and shards answer in parallel. */
+    private static final int ANSWER_DIVISOR = 8;
+
     private final String self;
     private final Router router;
     private final Rpc rpc;
@@ -252,6 +255,20 @@ final class RouterServer {
         return true;
     }
 
+    /**
+     * Lets a read of several slots fail if its answer would not fit into the heap. The caller then divides the keys.
+     * The keys of one slot must be read together.
+     */
+    private Query bounded(Query query) {
+        if (!(query instanceof Query.GetMany many) || many.keys().isEmpty()) {
+            return query;
+        }
+        int slot = KeySlot.of(many.keys().getFirst());
+        return many.keys().stream().allMatch(key -> KeySlot.of(key) == slot)
+                ? query
+                : new Query.GetMany(many.keys(), servingBytes.utmostBytes() / ANSWER_DIVISOR);
+    }
+
     private void read(String from, ByteBuffer payload, Responder responder) {
         Request request = decode(from, payload, responder);
         ShardClient client = request == null ? null : clientFor(request, responder);
@@ -260,7 +277,7 @@ final class RouterServer {
         }
         Query query;
         try {
-            query = QueryCodec.decode(request.body());
+            query = bounded(QueryCodec.decode(request.body()));
         } catch (RuntimeException e) {
             malformed(from, responder, e);
             return;

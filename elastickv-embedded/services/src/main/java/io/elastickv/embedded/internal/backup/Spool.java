@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.embedded.internal.backup.file.EntryBlock;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
+import io.elastickv.embedded.internal.heap.BatchSize;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ import java.util.List;
 final class Spool implements AutoCloseable {
 
     /** The maximum size of one fetch response, unless a single block is larger. */
-    static final int FETCH_BYTES = 1 << 20;
+    static final int FETCH_BYTES = BatchSize.upTo(1 << 20);
 
     private record BlockLocation(long offset, int length, int entries, int crc) {}
 

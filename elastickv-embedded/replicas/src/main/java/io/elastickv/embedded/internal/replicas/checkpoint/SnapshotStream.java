@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.heap.BatchSize;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * order. Reading fetches the chunks from the {@link SnapshotServer}, and blocks. Not thread-safe.
  */
 public final class SnapshotStream extends InputStream {
-    private static final int CHUNK_BYTES = 512 << 10;
+    private static final int CHUNK_BYTES = BatchSize.upTo(512 << 10);
     private static final int VERIFIED_BYTES = 64 << 10;
     private static final long CALL_NANOS = 10_000_000_000L;
     private static final RpcMethod<byte[]> OPEN = RpcMethod.raw(RpcMethods.SNAPSHOT_OPEN, CALL_NANOS);

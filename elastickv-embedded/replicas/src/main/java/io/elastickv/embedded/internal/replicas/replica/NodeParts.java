@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.replicas.replica;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.LossMarker;
+import io.elastickv.embedded.internal.heap.BatchSize;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -160,7 +161,7 @@ public record NodeParts(
                 electionNanos,
                 heartbeatNanos,
                 defaults.maxEntriesPerAppend(),
-                defaults.maxBytesPerAppend(),
+                BatchSize.upTo(defaults.maxBytesPerAppend()),
                 defaults.maxInFlightAppends(),
                 MemoryLimits.HERE.inFlightBytes(),
                 defaults.maxUncommittedEntries(),

@@ -31,8 +31,8 @@ public final class BackupFormat {
     public static final int ENTRY_HEADER_BYTES = 16;
 
     /**
-     * The target size of a block of entries. The writer adds entries to a block until the block has reached at least
-     * this size. Each block has its own checksum, so one small read is enough to detect a damaged byte.
+     * The target size of a block of entries. The writer ends a block at the latest when the block has reached this
+     * size. Each block has its own checksum, so one small read is enough to detect a damaged byte.
      */
     static final int BLOCK_TARGET_BYTES = 256 << 10;
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup.file;
 
 import io.elastickv.api.Limits;
+import io.elastickv.embedded.internal.heap.BatchSize;
 import io.elastickv.embedded.internal.shared.Hashes;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -124,9 +125,10 @@ public record EntryBlock(int entries, int crc, ByteBuffer payload) {
 
     /** Collects entries into blocks. Not thread-safe. */
     public static final class Builder {
+        private static final int TARGET_BYTES = BatchSize.upTo(BackupFormat.BLOCK_TARGET_BYTES);
 
         private final CRC32C crc = new CRC32C();
-        private ByteBuffer payload = ByteBuffer.allocate(BackupFormat.BLOCK_TARGET_BYTES + (4 << 10));
+        private ByteBuffer payload = ByteBuffer.allocate(TARGET_BYTES + (4 << 10));
         private int entries;
 
         /** Adds an entry. */
@@ -147,7 +149,7 @@ public record EntryBlock(int entries, int crc, ByteBuffer payload) {
 
         /** Returns whether the block has reached the target size. */
         public boolean isFull() {
-            return payload.position() >= BackupFormat.BLOCK_TARGET_BYTES;
+            return payload.position() >= TARGET_BYTES;
         }
 
         public boolean isEmpty() {
@@ -161,7 +163,7 @@ public record EntryBlock(int entries, int crc, ByteBuffer payload) {
                     entries,
                     Hashes.crc32c(crc, done, 0, done.limit()),
                     done.slice().asReadOnlyBuffer());
-            payload = ByteBuffer.allocate(BackupFormat.BLOCK_TARGET_BYTES + (4 << 10));
+            payload = ByteBuffer.allocate(TARGET_BYTES + (4 << 10));
             entries = 0;
             return block;
         }

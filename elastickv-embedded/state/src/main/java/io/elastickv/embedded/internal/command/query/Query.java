@@ -91,7 +91,7 @@ public sealed interface Query extends Encodable, DeclaredReads {
      * {@link QueryResult.Values}.
      *
      * @param maxHeapBytes the heap that several values may occupy before the result is {@link QueryResult.TooLarge}.
-     *     The limit protects the heap of the calling node, so it is not sent to other nodes.
+     *     The limit is not sent to other nodes, which apply their own limit.
      */
     record GetMany(List<byte[]> keys, long maxHeapBytes) implements Query {
         public GetMany(List<byte[]> keys) {
