@@ -32,7 +32,7 @@ public final class ReserveFile {
     /** One call extends the file by at most this much, so that the caller does not block for long. */
     private static final long STEP_BYTES = 8 << 20;
 
-    private static final int BLOCK_BYTES = 256 << 10;
+    private static final int BLOCK_BYTES = 128 << 10;
 
     /** Null on a simulated file system, which needs no reserve. */
     private final @Nullable File file;

@@ -1,14 +1,17 @@
 package io.elastickv.embedded.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.heap.HeapAccount;
 import io.elastickv.embedded.internal.heap.HeapBudget;
 import io.elastickv.embedded.internal.heap.HeapUse;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.meeting.ChildJvm;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -20,6 +23,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
@@ -32,13 +36,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class MediumPagesIT {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final int SHARDS = 2;
     private static final String RECORDING = "allocations.jfr";
 
     @TempDir
     Path directory;
 
     @Test
-    void replicationBackupsAndReadsOfManyKeysNeedNoMediumPages() throws Exception {
+    void theNetworkAndBackupsNeedNoMediumPages() throws Exception {
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(ChildJvm.command(
                         "-Xmx256m",
@@ -82,8 +87,10 @@ class MediumPagesIT {
                 .collect(Collectors.toMap(key -> key, _ -> Bytes.copyOf(new byte[4_000])));
         try (LocalCluster cluster = LocalCluster.builder()
                         .nodes(3)
+                        .shards(SHARDS)
                         .storage(StorageEngine.HEAP)
                         .requestTimeout(PATIENCE)
+                        .customize((_, builder) -> builder.checkpoints(1 << 20, 64 << 20))
                         .startAndAwaitReady();
                 Recording recording = new Recording()) {
             recording.enable("jdk.ObjectAllocationOutsideTLAB").withStackTrace();
@@ -95,6 +102,10 @@ class MediumPagesIT {
                     .toList()
                     .forEach(CompletableFuture::join);
             cluster.node(0).backups().exportTo(directory.resolve("backup"), PATIENCE, _ -> {});
+            // The entries of one slot share a file of the snapshot.
+            IntStream.range(0, 20)
+                    .forEach(i -> cluster.store(0).put(Bytes.utf8("{slot}" + i), Bytes.copyOf(new byte[50_000])));
+            restartFromSnapshots(cluster, () -> writer.putAll(entries).join());
 
             HeapAccount crowd = HeapAccount.open(HeapUse.REPLIES, Long.MAX_VALUE);
             crowd.add(HeapBudget.HEAP_BYTES);
@@ -106,5 +117,23 @@ class MediumPagesIT {
             recording.dump(directory.resolve(RECORDING));
         }
         System.exit(0);
+    }
+
+    /** Stops a node until the other nodes have discarded the log entries that the node needs. */
+    private static void restartFromSnapshots(LocalCluster cluster, Runnable write) {
+        var shards = NodeInspection.shards(cluster.node(2));
+        long lastIndex = IntStream.range(0, SHARDS)
+                .mapToLong(shard -> shards.get(shard).group().status().lastIndex())
+                .max()
+                .orElseThrow();
+        cluster.stop(2);
+        await().atMost(PATIENCE).until(() -> {
+            write.run();
+            return cluster.running().stream()
+                    .allMatch(node -> IntStream.range(0, SHARDS)
+                            .allMatch(shard -> NodeInspection.firstIndex(node, shard) > lastIndex + 100));
+        });
+        ElastickvNode restarted = cluster.restart(2);
+        await().atMost(PATIENCE).until(() -> restarted.metrics().snapshotsInstalled() >= SHARDS);
     }
 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
+import io.elastickv.embedded.internal.heap.BatchSize;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -25,7 +26,7 @@ public final class CheckpointDirectory {
      * The default size of a snapshot chunk. A chunk is small enough for one network message and large enough for
      * efficient disk access.
      */
-    private static final int CHUNK_BYTES = 256 * 1024;
+    private static final int CHUNK_BYTES = BatchSize.upTo(256 << 10);
 
     /** A handle that protects the files of a checkpoint from deletion. */
     public interface Hold extends AutoCloseable {
