@@ -48,7 +48,7 @@ public final class HeapBudget {
 
     private static final double ALARM_STEP = 0.05;
 
-    /** Only a large heap needs more time for a clearing, and a large heap has enough room for the writes. */
+    /** A clearing of a large heap takes longer, so writes continue after this time unless the data nears its limit. */
     private static final long MAX_DELAY_NANOS = 1_000_000_000;
 
     private static final int DELAYED_BYTES = 2 << 10;
@@ -220,6 +220,9 @@ public final class HeapBudget {
     private synchronized boolean measure(long storedBytes) {
         ApplicationHeap other = application();
         if (other.soft.isClearing()) {
+            if (storedBytes > dataLimitBytes - other.marginBytes) {
+                delayEndNanos = nanos.getAsLong() + MAX_DELAY_NANOS;
+            }
             return false;
         }
         long heldBytes = 0;

@@ -62,6 +62,11 @@ final class SoftHeap {
             allowedNanos = nanos.getAsLong() + RETRY_NANOS;
         }
         clearing = null;
+        if (hasJustEnded && freedBytes > 0 && beforeBytes - applicationBytes < freedBytes / 2) {
+            // The application may have refilled its cache before the measurement, so this clearing does not count.
+            hasJustEnded = false;
+            freedBytes = 0;
+        }
         if (hasJustEnded) {
             dataBytes = dataNowBytes;
             strongBytes = applicationBytes;

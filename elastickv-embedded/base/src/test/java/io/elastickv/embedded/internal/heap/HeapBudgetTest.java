@@ -31,6 +31,7 @@ class HeapBudgetTest {
         boolean ignoresRequests;
         int requests;
         int clearings;
+        int missedClearing;
         CompletableFuture<Boolean> clearing = CompletableFuture.completedFuture(true);
 
         void run(boolean complete) {
@@ -59,7 +60,7 @@ class HeapBudgetTest {
         @Override
         public CompletableFuture<Boolean> clearSoftReferences() {
             clearings++;
-            soft = clearing.getNow(true) ? 0 : soft;
+            soft = clearing.getNow(true) && clearings != missedClearing ? 0 : soft;
             run(true);
             return clearing;
         }
@@ -102,6 +103,20 @@ class HeapBudgetTest {
     void theDataTakesTheRoomOfACacheWithSoftReferencesThatKeepsRefilling() {
         application = 100 * MIB;
 
+        fillBesideARefillingCache();
+    }
+
+    @Test
+    void aCacheThatRefillsBeforeOneClearingIsMeasuredStillGivesWay() {
+        application = 100 * MIB;
+        collector.missedClearing = 2;
+
+        fillBesideARefillingCache();
+
+        assertThat(collector.clearings).isGreaterThan(2);
+    }
+
+    private void fillBesideARefillingCache() {
         while (data < MAX_DATA) {
             assertThat(data).isLessThan(budget.dataLimitBytes());
             data += 5 * MIB;
@@ -123,8 +138,10 @@ class HeapBudgetTest {
         application = 650 * MIB;
 
         fill();
+        passSeconds(600);
 
         assertThat(application + data).isLessThan(950 * MIB);
+        assertThat(collector.clearings).isEqualTo(3);
     }
 
     @Test
@@ -186,7 +203,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void largeWritesWaitForTheClearingForAtMostASecond() {
+    void largeWritesWaitForTheClearingForAtMostASecondIfTheDataHasRoom() {
         collector.clearing = new CompletableFuture<>();
         application = 450 * MIB;
         while (collector.clearings == 0) {
@@ -201,6 +218,24 @@ class HeapBudgetTest {
 
         passSeconds(1);
 
+        assertThat(budget.delays(50_000, 10_000_000_000L)).isFalse();
+    }
+
+    @Test
+    void largeWritesWaitForTheWholeClearingIfTheDataNearsItsLimit() {
+        collector.clearing = new CompletableFuture<>();
+        application = 450 * MIB;
+        while (collector.clearings == 0) {
+            data += 5 * MIB;
+            tick();
+        }
+
+        data = budget.dataLimitBytes() - 5 * MIB;
+        passSeconds(5);
+        assertThat(budget.delays(50_000, 10_000_000_000L)).isTrue();
+
+        collector.clearing.complete(true);
+        tick();
         assertThat(budget.delays(50_000, 10_000_000_000L)).isFalse();
     }
 
