@@ -93,6 +93,7 @@ public final class HeapBudget {
     private volatile long dataBytes;
     private volatile long expectedBytes;
     private volatile boolean delaying;
+    private volatile boolean nearLimit;
     private volatile long delayEndNanos;
     private volatile long dataLimitBytes = UNMEASURED;
 
@@ -175,7 +176,7 @@ public final class HeapBudget {
         return delaying
                 && writeBytes >= DELAYED_BYTES
                 && remainingNanos > MAX_DELAY_NANOS
-                && nanos.getAsLong() - delayEndNanos < 0;
+                && (nearLimit || nanos.getAsLong() - delayEndNanos < 0);
     }
 
     /** Returns the amount of data on the heap from which the JVM is in danger. */
@@ -220,9 +221,7 @@ public final class HeapBudget {
     private synchronized boolean measure(long storedBytes) {
         ApplicationHeap other = application();
         if (other.soft.isClearing()) {
-            if (storedBytes > dataLimitBytes - other.marginBytes) {
-                delayEndNanos = nanos.getAsLong() + MAX_DELAY_NANOS;
-            }
+            nearLimit = storedBytes > dataLimitBytes - other.marginBytes;
             return false;
         }
         long heldBytes = 0;

@@ -32,6 +32,10 @@ final class SoftHeap {
 
     private @Nullable CompletableFuture<Boolean> clearing;
     private boolean hasJustEnded;
+
+    /** Whether the latest clearing has freed unexpectedly little, and counts only together with the next one. */
+    private boolean isUnfinished;
+
     private long beganNanos;
     private long allowedNanos;
     private long nothingIsSoftUntilNanos;
@@ -62,12 +66,14 @@ final class SoftHeap {
             allowedNanos = nanos.getAsLong() + RETRY_NANOS;
         }
         clearing = null;
-        if (hasJustEnded && freedBytes > 0 && beforeBytes - applicationBytes < freedBytes / 2) {
-            // The application may have refilled its cache before the measurement, so this clearing does not count.
+        if (hasJustEnded && freedBytes > 0 && beforeBytes - applicationBytes < (beforeBytes - strongBytes) / 2) {
+            // The application may have refilled its cache before the measurement.
             hasJustEnded = false;
+            isUnfinished = true;
             freedBytes = 0;
         }
         if (hasJustEnded) {
+            isUnfinished = false;
             dataBytes = dataNowBytes;
             strongBytes = applicationBytes;
             freedBytes = beforeBytes - applicationBytes > marginBytes ? beforeBytes - applicationBytes : 0;
@@ -97,7 +103,7 @@ final class SoftHeap {
             return false;
         }
         beganNanos = now;
-        beforeBytes = applicationBytes;
+        beforeBytes = isUnfinished ? Math.max(beforeBytes, applicationBytes) : applicationBytes;
         clearing = collector.clearSoftReferences();
         return true;
     }

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HeapBudgetTest {
     private static final long MIB = 1 << 20;
@@ -114,6 +116,25 @@ class HeapBudgetTest {
         fillBesideARefillingCache();
 
         assertThat(collector.clearings).isGreaterThan(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 5, 20})
+    void aCacheThatReturnsSmallerStillGivesWay(int refilledMibPerTick) {
+        application = 400 * MIB;
+        soft = 300 * MIB;
+        while (data < 440 * MIB) {
+            data += 5 * MIB;
+            tick();
+        }
+        soft = 100 * MIB;
+
+        for (int i = 0; i < 1_000; i++) {
+            collector.run(true);
+            tick();
+            assertThat(data).isLessThan(budget.dataLimitBytes());
+            soft = Math.min(100 * MIB, soft + refilledMibPerTick * MIB);
+        }
     }
 
     private void fillBesideARefillingCache() {
