@@ -203,7 +203,7 @@ public final class ProcessMember {
         } else {
             question.completeExceptionally(ended());
         }
-        return question.orTimeout(30, TimeUnit.SECONDS);
+        return question.orTimeout(2, TimeUnit.MINUTES);
     }
 
     public String name() {

@@ -323,8 +323,13 @@ final class ServicesLoad implements AutoCloseable {
 
     /** Waits until several more iterations have completed and been watched, and fails if any operation has failed. */
     void awaitProgress() {
-        long target = completed.get() + 3;
-        await().atMost(TIMEOUT).until(() -> watched.get() >= target || !failures.isEmpty());
+        // Each iteration waits for the other loads' turns with the lock, so each iteration gets the whole timeout.
+        for (int i = 0; i < 3; i++) {
+            long before = completed.get();
+            await("the next iteration").atMost(TIMEOUT).until(() -> completed.get() > before || !failures.isEmpty());
+        }
+        long target = completed.get();
+        await("the watch's event").atMost(TIMEOUT).until(() -> watched.get() >= target || !failures.isEmpty());
         assertThat(failures).isEmpty();
     }
 
