@@ -168,7 +168,7 @@
              storage may still use all of the memory (ADR 0115), as the released demo did. -->
         <manifest.addOpens>java.base/java.lang.reflect java.base/java.lang</manifest.addOpens>
 
-        <test.jvmFlags>-Xmx1g ${test.pageFlags} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
+        <test.jvmFlags>-Xmx1g ${test.pageFlags} ${test.tempFlags} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
         <!-- Most tests run much code only briefly, so the optimizing compiler would use about as much CPU time as the
              tests. The extended unit tests and the soak tests keep that compiler.
              The code cache keeps its usual size. Verifying bytecode slows the start of each test process; the tests
@@ -178,6 +178,8 @@
         <!-- This collector needs the least CPU time. The extended tests and the soak tests use the JVM's default. -->
         <test.collector>-XX:+UseParallelGC</test.collector>
         <test.pageFlags/>
+        <!-- .ci/run moves the temporary files of some parts into memory. -->
+        <test.tempFlags/>
         <!-- Failsafe would ignore -DskipTests. -->
         <skipTests>false</skipTests>
         <skipITs>${skipTests}</skipITs>
