@@ -162,10 +162,9 @@ public abstract class ReleasedDataContract {
     @BeforeEach
     final void unpack() throws IOException {
         String name = "elastickv-" + System.getProperty("user.name") + "-subnet-" + subnet + ".lock";
-        subnetLock = FileChannel.open(
-                Path.of(System.getProperty("java.io.tmpdir"), name),
-                StandardOpenOption.CREATE,
-                StandardOpenOption.WRITE);
+        // Concurrent CI runs share the addresses, but each run has its own java.io.tmpdir.
+        String shared = Files.isWritable(Path.of("/tmp")) ? "/tmp" : System.getProperty("java.io.tmpdir");
+        subnetLock = FileChannel.open(Path.of(shared, name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             subnetLock.lock();
         } catch (OverlappingFileLockException expected) {
