@@ -58,11 +58,15 @@ namespaces_work() {
 # Creates a temporary directory in memory, and prints its path. Prints nothing if the machine has no room for the files,
 # or if RocksDB and Netty could not load their native libraries from the directory.
 create_memory_directory() {
-    local needed_kib=$((8 << 20)) free_kib available_kib directory
+    local needed_kib=$((8 << 20)) free_kib available_kib limit directory
     [[ -w /dev/shm && -r /proc/meminfo ]] && ! grep -qE '^\S+ /dev/shm .*noexec' /proc/mounts || return 0
     free_kib=$(df -Pk /dev/shm | awk 'NR == 2 { print $4 }')
     available_kib=$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)
     ((free_kib >= needed_kib && available_kib >= 2 * needed_kib)) || return 0
+    # A container can have a lower limit than the machine.
+    for limit in $(cat /sys/fs/cgroup/{memory.max,memory/memory.limit_in_bytes} 2>/dev/null); do
+        [[ $limit == max ]] || ((limit >> 10 >= 2 * needed_kib)) || return 0
+    done
     directory=$(mktemp -d /dev/shm/elastickv-ci.XXXXXX)
     chmod 1777 "$directory" # The database servers run as other users.
     echo "$directory"
