@@ -137,9 +137,7 @@ class CacheEvictionIT {
     @Test
     void aNodeNamesACacheWithMuchStateBeforeWritesAreRefused() {
         // A node warns only rarely, so this test needs its own node.
-        cluster.close();
-        start();
-        node = cluster.node(0);
+        replaceTheNode();
         var logger = (Logger) LoggerFactory.getLogger(LocalCaches.class);
         var log = new ListAppender<ILoggingEvent>();
         log.list = new CopyOnWriteArrayList<>();
@@ -160,6 +158,8 @@ class CacheEvictionIT {
 
     @Test
     void aQuietCacheAcceptsValuesWhileABusyCacheFindsNoRoom() {
+        // For two seconds, the write credit from an earlier test could admit all values of the busy cache.
+        replaceTheNode();
         var busy = open("busy", "");
         var quiet = open("quiet", "");
         fillTo(0.95);
@@ -241,6 +241,12 @@ class CacheEvictionIT {
             return stored("pages").size() < 12 && stored("opened late").size() < 12;
         });
         assertThat(stored("tokens").size()).isEqualTo(31);
+    }
+
+    private void replaceTheNode() {
+        cluster.close();
+        start();
+        node = cluster.node(0);
     }
 
     private static void set(Cache<String, Bytes> cache, String key) {
