@@ -144,7 +144,7 @@ class ChannelRpcTest {
         c.channel.rpc().register(11, (from, payload, responder) -> resumed.join());
         c.channel.rpc().register(12, (from, payload, responder) -> responder.reply());
         byte[] megabyte = new byte[1 << 20];
-        int budget = MemoryLimits.HERE.outboxBytes() + PeerLink.WINDOW_BYTES;
+        int maxAccepted = ((MemoryLimits.HERE.outboxBytes() + PeerLink.WINDOW_BYTES) >> 20) + 2;
         List<CompletableFuture<Object>> calls = new ArrayList<>();
         try {
             CompletableFuture<Object> unused = a.call("c", 11, HELLO, Duration.ofMillis(1));
@@ -152,14 +152,18 @@ class ChannelRpcTest {
                 calls.add(a.call("c", 12, megabyte, PATIENCE));
             }
             assertThat(a.echo("b", megabyte)).isEqualTo(megabyte);
-            assertThat(calls.get(199).join()).isEqualTo(RpcFailure.NO_ROOM);
+            // The link's thread may make room in the queue at any time, so even the last request may be accepted.
+            eventually()
+                    .untilAsserted(() -> assertThat(calls)
+                            .filteredOn(call -> call.getNow(null) == RpcFailure.NO_ROOM)
+                            .hasSizeGreaterThanOrEqualTo(calls.size() - maxAccepted));
         } finally {
             resumed.complete(null);
         }
 
         List<Object> outcomes = calls.stream().map(CompletableFuture::join).toList();
         assertThat(outcomes).doesNotContain(RpcFailure.NO_ANSWER);
-        assertThat(outcomes).filteredOn(byte[].class::isInstance).hasSizeBetween(1, (budget >> 20) + 2);
+        assertThat(outcomes).filteredOn(byte[].class::isInstance).hasSizeBetween(1, maxAccepted);
     }
 
     @Test
