@@ -6,6 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.internal.node.base.NodeConfigs;
+import io.elastickv.embedded.internal.replicas.control.ShardWarmUp;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -21,6 +25,8 @@ public final class Ballast {
 
     /** Starts a cluster whose nodes hold about 11 MiB of values together. */
     public static LocalCluster smallCluster(int nodes) {
+        // The warm-up briefly takes more than 3 % of this room, so it must not run during a test.
+        ShardWarmUp.runOnce(NodeConfigs.of("warm-up", Path.of("unused"), StorageKind.HEAP), Runnable::run, () -> {});
         return LocalCluster.builder()
                 .nodes(nodes)
                 .shards(2)
