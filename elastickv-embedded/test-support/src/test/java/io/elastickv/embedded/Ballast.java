@@ -25,7 +25,7 @@ public final class Ballast {
 
     /** Starts a cluster whose nodes hold about 11 MiB of values together. */
     public static LocalCluster smallCluster(int nodes) {
-        // The warm-up briefly takes more than 3 % of this room, so it must not run during a test.
+        // A node's warm-up briefly stores 400 KB, which would distort a test's measurements. Run the warm-up now.
         ShardWarmUp.runOnce(NodeConfigs.of("warm-up", Path.of("unused"), StorageKind.HEAP), Runnable::run, () -> {});
         return LocalCluster.builder()
                 .nodes(nodes)
