@@ -29,9 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.cache.Cache;
 import javax.cache.event.EventType;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -41,24 +39,12 @@ class CacheEvictionIT {
     private static final Bytes SMALL = Bytes.utf8("v");
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private static LocalCluster cluster;
+    // Each test needs its own node, because a node frees cleared data late and briefly remembers its room for caches.
+    private LocalCluster cluster = Ballast.smallCluster(1);
     private ElastickvNode node = cluster.node(0);
 
-    @BeforeAll
-    static void start() {
-        cluster = Ballast.smallCluster(1);
-    }
-
     @AfterEach
-    void emptyTheNode() {
-        cluster.store(0).clear();
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(OverloadedException.class)
-                .untilAsserted(() -> cluster.store(0).put(SMALL, SMALL));
-    }
-
-    @AfterAll
-    static void stop() {
+    void stop() {
         cluster.close();
     }
 
@@ -136,8 +122,6 @@ class CacheEvictionIT {
 
     @Test
     void aNodeNamesACacheWithMuchStateBeforeWritesAreRefused() {
-        // A node warns only rarely, so this test needs its own node.
-        replaceTheNode();
         var logger = (Logger) LoggerFactory.getLogger(LocalCaches.class);
         var log = new ListAppender<ILoggingEvent>();
         log.list = new CopyOnWriteArrayList<>();
@@ -158,8 +142,6 @@ class CacheEvictionIT {
 
     @Test
     void aQuietCacheAcceptsValuesWhileABusyCacheFindsNoRoom() {
-        // For two seconds, the write credit from an earlier test could admit all values of the busy cache.
-        replaceTheNode();
         var busy = open("busy", "");
         var quiet = open("quiet", "");
         fillTo(0.95);
@@ -211,7 +193,7 @@ class CacheEvictionIT {
     @Test
     void aCacheOfRelease040ContinuesToGiveWayUnlessItReceivesOnlyState() {
         var version = new AtomicInteger(ClusterVersion.FIFTH);
-        // Nodes in one JVM share the heap, so the upgraded cluster replaces the shared one.
+        // Nodes in one JVM share the heap, so the upgraded cluster replaces the first one.
         cluster.close();
         cluster = LocalCluster.builder()
                 .nodes(1)
@@ -241,12 +223,6 @@ class CacheEvictionIT {
             return stored("pages").size() < 12 && stored("opened late").size() < 12;
         });
         assertThat(stored("tokens").size()).isEqualTo(31);
-    }
-
-    private void replaceTheNode() {
-        cluster.close();
-        start();
-        node = cluster.node(0);
     }
 
     private static void set(Cache<String, Bytes> cache, String key) {

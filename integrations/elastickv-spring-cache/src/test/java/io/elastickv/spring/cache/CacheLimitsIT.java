@@ -22,9 +22,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cache.Cache;
@@ -38,29 +36,16 @@ class CacheLimitsIT {
     private static final CacheSettings DEFAULTS = CacheSettings.defaults();
     private static final byte[] LARGE = new byte[100_000];
 
-    private static LocalCluster cluster;
-    private static ElastickvNode node;
+    // Each test needs its own node, because a node frees cleared data late and briefly remembers its room for caches.
+    private final LocalCluster cluster = Ballast.smallCluster(1);
+    private final ElastickvNode node = cluster.node(0);
 
     private final String name = UUID.randomUUID().toString();
     private final List<ElastickvCacheManager> managers = new ArrayList<>();
 
-    @BeforeAll
-    static void start() {
-        cluster = Ballast.smallCluster(1);
-        node = cluster.node(0);
-    }
-
     @AfterEach
-    void emptyTheNode() {
+    void stop() {
         managers.forEach(ElastickvCacheManager::close);
-        node.store().clear();
-        await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptionsInstanceOf(OverloadedException.class)
-                .until(() -> stored().put("probe", Bytes.empty()) > 0);
-    }
-
-    @AfterAll
-    static void stop() {
         cluster.close();
     }
 
