@@ -456,7 +456,8 @@ public interface KeyValueStore {
 
     /**
      * Deletes all keys, including all maps, sets, work queues and Redis databases. Each shard is cleared atomically,
-     * but the shards are cleared at different times.
+     * but the shards are cleared at different times. The nodes free the memory in the background, so a full node may
+     * still refuse writes for a moment afterwards.
      *
      * @throws OutcomeUnknownException if the operation failed after some of the keys may have been deleted
      */

@@ -196,6 +196,25 @@ class CacheLimitsIT {
     }
 
     @Test
+    void aCacheStoresValuesAgainAfterAFullNodeIsCleared() {
+        Cache cache = cache(DEFAULTS);
+        Ballast.fill(cluster);
+        cache.put("copy", LARGE);
+        assertThat(cache.get("copy")).isNull();
+        assertThatThrownBy(() -> cache.putIfAbsent("state", LARGE)).isInstanceOf(OverloadedException.class);
+
+        node.store().clear();
+
+        await().atMost(Duration.ofSeconds(60))
+                .ignoreExceptionsInstanceOf(OverloadedException.class)
+                .untilAsserted(() -> {
+                    cache.put("copy", LARGE);
+                    cache.putIfAbsent("state", LARGE);
+                    assertThat(stored().size()).isEqualTo(2);
+                });
+    }
+
+    @Test
     void aRefusedBackgroundPutRemovesACopyButKeepsState() {
         Cache cache = cache(DEFAULTS.withBackgroundWrites());
         cache.put("copy", "outdated");
