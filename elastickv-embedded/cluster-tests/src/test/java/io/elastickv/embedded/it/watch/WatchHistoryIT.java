@@ -12,6 +12,7 @@ import io.elastickv.api.Change;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Watch;
@@ -129,7 +130,11 @@ final class WatchHistoryIT {
 
             String holder = node.cluster().shardOfSlot(0).replicas().get(0);
             String other = cluster.node(holder.equals(node.name()) ? 1 : 0).name();
-            node.admin().addReplica(0, other, PATIENCE);
+            // A node measures the history periodically, and counts newer history as data until then.
+            await().atMost(PATIENCE)
+                    .ignoreExceptionsMatching(e -> e instanceof InvalidRequestException
+                            && e.getMessage().contains("free memory"))
+                    .untilAsserted(() -> node.admin().addReplica(0, other, PATIENCE));
 
             await().atMost(PATIENCE)
                     .until(() -> node.cluster().shardOfSlot(0).replicas().contains(other));
