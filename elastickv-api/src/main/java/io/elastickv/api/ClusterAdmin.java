@@ -38,7 +38,8 @@ public interface ClusterAdmin {
      * @param node the name of the node that should store the new replica
      * @param timeout the maximum time to wait
      * @throws InvalidRequestException in any of these cases: (1) the shard does not exist; (2) the node is not a
-     *     cluster member that stores data; (3) the node already has a replica of the shard.
+     *     cluster member that stores data; (3) the node already has a replica of the shard; (4) the node currently has
+     *     too little free memory for the replica.
      * @throws UnavailableException if the change did not complete in time; the message states what is missing
      */
     void addReplica(int shardId, String node, Duration timeout);

@@ -12,6 +12,8 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 
 /** Fills the memory of a test cluster through the public API, so that the nodes refuse writes. */
 public final class Ballast {
@@ -37,13 +39,31 @@ public final class Ballast {
 
     /** Writes values until every node refuses writes. */
     public static void fill(LocalCluster cluster) {
-        assertThatThrownBy(() -> {
-                    for (int i = 0; i < MAX_VALUES; i++) {
-                        cluster.store(0).put(Bytes.utf8("ballast" + i), VALUE);
-                    }
-                })
-                .isInstanceOf(OverloadedException.class);
+        writeUntilRefused(MAX_VALUES, i -> cluster.store(0).put(Bytes.utf8("ballast" + i), VALUE));
         await().untilAsserted(() -> cluster.running().forEach(Ballast::assertFull));
+    }
+
+    /**
+     * Returns the number of writes that were accepted before the first refusal. A node checks its memory periodically,
+     * and a fast machine can finish the first {@code burst} writes between two checks. Further writes are slow.
+     */
+    public static long writeUntilRefused(long burst, LongConsumer write) {
+        var written = new AtomicLong();
+        await("a refused write")
+                .atMost(Duration.ofSeconds(60))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .until(() -> {
+                    try {
+                        do {
+                            write.accept(written.get());
+                        } while (written.incrementAndGet() < burst);
+                        return false;
+                    } catch (OverloadedException e) {
+                        return true;
+                    }
+                });
+        return written.get();
     }
 
     /** Asserts that the node refuses writes because its memory is full. */

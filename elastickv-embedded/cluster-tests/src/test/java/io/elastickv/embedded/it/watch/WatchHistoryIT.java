@@ -3,7 +3,6 @@ package io.elastickv.embedded.it.watch;
 import static io.elastickv.embedded.ServicesFixture.PATIENCE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -14,9 +13,9 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
-import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
+import io.elastickv.embedded.Ballast;
 import io.elastickv.embedded.BuiltInEngineOnly;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.ServicesFixture;
@@ -29,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -88,21 +86,14 @@ final class WatchHistoryIT {
             DistributedMap<Long, Bytes> watched = mapOf(cluster.node(0), "watched");
             WatchCursor old = watched.watch().now();
             LongStream.range(0, 2 * fitting).forEach(i -> watched.put(0L, VALUE));
-            assertThat(firstEvent(watched.watch().from(old))).isEqualTo(Change.Kind.RESET);
+            await().atMost(PATIENCE).until(() -> firstEvent(watched.watch().from(old)) == Change.Kind.RESET);
             WatchCursor recent = watched.watch().now();
             LongStream.range(0, 10).forEach(i -> watched.put(0L, VALUE));
             assertThat(firstEvent(watched.watch().from(recent))).isEqualTo(Change.Kind.PUT);
 
             DistributedMap<Long, Bytes> data = mapOf(cluster.node(0), "data");
-            AtomicLong written = new AtomicLong();
-            assertThatThrownBy(() -> {
-                        while (written.get() < 2 * fitting) {
-                            data.put(written.get(), VALUE);
-                            written.incrementAndGet();
-                        }
-                    })
-                    .isInstanceOf(OverloadedException.class);
-            assertThat(written.get()).isGreaterThan(fitting * 95 / 100);
+            long written = Ballast.writeUntilRefused(2 * fitting, key -> data.put(key, VALUE));
+            assertThat(written).isGreaterThan(fitting * 95 / 100);
             await().atMost(PATIENCE).until(() -> firstEvent(watched.watch().from(recent)) == Change.Kind.RESET);
         }
     }
