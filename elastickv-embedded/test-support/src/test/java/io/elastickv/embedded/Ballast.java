@@ -21,7 +21,7 @@ public final class Ballast {
     private static final AtomicInteger PROBES = new AtomicInteger();
 
     private static final Bytes VALUE = Bytes.copyOf(new byte[256 << 10]);
-    private static final int MAX_VALUES = 400;
+    private static final int BURST_WRITES = 400;
 
     private Ballast() {}
 
@@ -39,13 +39,13 @@ public final class Ballast {
 
     /** Writes values until every node refuses writes. */
     public static void fill(LocalCluster cluster) {
-        writeUntilRefused(MAX_VALUES, i -> cluster.store(0).put(Bytes.utf8("ballast" + i), VALUE));
+        writeUntilRefused(BURST_WRITES, i -> cluster.store(0).put(Bytes.utf8("ballast" + i), VALUE));
         await().untilAsserted(() -> cluster.running().forEach(Ballast::assertFull));
     }
 
     /**
-     * Returns the number of writes that were accepted before the first refusal. A node checks its memory periodically,
-     * and a fast machine can finish the first {@code burst} writes between two checks. Further writes are slow.
+     * Writes until a node refuses a write, and returns the number of accepted writes. The first {@code burst} writes
+     * run at full speed. Later writes are 200 ms apart, so that the node has time for its periodic memory check.
      */
     public static long writeUntilRefused(long burst, LongConsumer write) {
         var written = new AtomicLong();
