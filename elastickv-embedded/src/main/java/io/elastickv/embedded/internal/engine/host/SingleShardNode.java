@@ -124,8 +124,9 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             engine.connect(null);
         } else {
             storage.connect(engine, this::failSoon);
-            storage.begin(services.backups()::isReserved, router, roster);
+            // Periodic tasks run in this order, so the memory check knows how much watch history can be dropped.
             services.limitHistories(storage.memory);
+            storage.begin(services.backups()::isReserved, router, roster);
         }
         services.begin(lifecycle::isOpen);
         view.watchHealth();
