@@ -1,5 +1,6 @@
 package io.elastickv.embedded;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -22,6 +23,7 @@ public final class Ballast {
 
     private static final Bytes VALUE = Bytes.copyOf(new byte[256 << 10]);
     private static final int BURST_WRITES = 400;
+    private static final int MAX_SLOW_WRITES = 50;
 
     private Ballast() {}
 
@@ -44,8 +46,8 @@ public final class Ballast {
     }
 
     /**
-     * Writes until a node refuses a write, and returns the number of accepted writes. The first {@code burst} writes
-     * run at full speed. Later writes are 200 ms apart, so that the node has time for its periodic memory check.
+     * Writes until a full node refuses a write, and returns the number of accepted writes. The first {@code burst}
+     * writes run at full speed. Later writes are 200 ms apart, so that the node has time for its periodic memory check.
      */
     public static long writeUntilRefused(long burst, LongConsumer write) {
         var written = new AtomicLong();
@@ -60,9 +62,10 @@ public final class Ballast {
                         } while (written.incrementAndGet() < burst);
                         return false;
                     } catch (OverloadedException e) {
-                        return true;
+                        return e.reason() == OverloadedException.Reason.NODE_FULL;
                     }
                 });
+        assertThat(written.get() - burst).as("accepted writes after the burst").isLessThan(MAX_SLOW_WRITES);
         return written.get();
     }
 

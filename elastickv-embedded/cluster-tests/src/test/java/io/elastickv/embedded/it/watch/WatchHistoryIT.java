@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -52,7 +53,7 @@ final class WatchHistoryIT {
     private static <K, V> Change.Kind firstEvent(Watch<K, V> watch) {
         CompletableFuture<Change.Kind> first = new CompletableFuture<>();
         try (var ignored = watch.listen(change -> first.complete(change.kind()))) {
-            return first.join();
+            return first.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
         }
     }
 
