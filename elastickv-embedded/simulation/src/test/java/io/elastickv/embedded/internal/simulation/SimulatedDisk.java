@@ -65,7 +65,10 @@ final class SimulatedDisk implements NodeFiles {
     private boolean full;
     private boolean shortWrites;
 
-    /** The message of the last error injected since {@link #forgetFault()}, or null if there was none. */
+    /**
+     * The message of the last error injected since {@link #forgetFault()}, or null if there was none. Errors in
+     * {@linkplain #isAllocatingSpare optional spare files} do not count.
+     */
     @Nullable
     String injectedError;
 
@@ -368,11 +371,22 @@ final class SimulatedDisk implements NodeFiles {
     }
 
     private boolean error(String message) throws IOException {
-        injectedError = message;
+        if (!isAllocatingSpare()) {
+            injectedError = message;
+        }
         if (misbehavior == Misbehavior.ERRORS_SWALLOWED) {
             return true;
         }
         throw new IOException(message);
+    }
+
+    /**
+     * Returns whether the log is creating an optional spare file, whose errors must not stop the node. The file's name
+     * does not show this, because a new segment has the same name while the log writes its header.
+     */
+    private static boolean isAllocatingSpare() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("allocateSpare")));
     }
 
     private boolean crashDue() {
