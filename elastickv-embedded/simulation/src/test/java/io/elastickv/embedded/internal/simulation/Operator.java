@@ -212,7 +212,12 @@ final class Operator {
         return false;
     }
 
-    /** Deletes the replicas whose removal is committed. A removed member never rejoins its group. */
+    /**
+     * Deletes the replicas whose removal is committed. A removed member never rejoins its group.
+     *
+     * <p>Like a real node, the operator also deletes a replica that was never added and is no longer wanted. If the
+     * addition still commits, the replica is only a learner, which {@link #next} removes.
+     */
     private void deleteRemoved(int group, Configuration committed, long commitIndex) {
         Map<String, Long> members = seen.get(group);
         for (String member : committed.members()) {
@@ -222,7 +227,7 @@ final class Operator {
             String held = node.holds.get(group);
             if (held != null && !committed.contains(held)) {
                 Long when = members.get(held);
-                if (when != null && when < commitIndex) {
+                if (when == null ? !isWanted(group, held) : when < commitIndex) {
                     node.drop(group);
                 }
             }

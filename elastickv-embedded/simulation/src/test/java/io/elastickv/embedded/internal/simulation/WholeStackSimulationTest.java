@@ -45,6 +45,12 @@ class WholeStackSimulationTest {
         check("whole stack, soak", Seeds.run(first, Long.getLong("sim.stack.soak", 80_000), threads, false));
     }
 
+    /** In this seed, a replica's addition never commits, and the replica is then no longer wanted. */
+    @Test
+    void settlesAfterAnAbandonedMove() {
+        Seeds.add(new Scenario(1_005_831), new RunStatistics());
+    }
+
     @Test
     void theSameSeedProducesTheSameRun() {
         long[] digests = new long[20];
