@@ -32,19 +32,19 @@ class PlantedBugsTest {
             Map.entry(PlantedBug.THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN, 132),
             Map.entry(PlantedBug.CHECKPOINTS_WITHOUT_COPY_ON_WRITE, 96),
             Map.entry(PlantedBug.WIPED_NODES_COME_BACK_AS_THEMSELVES, 243),
-            Map.entry(PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 14),
-            Map.entry(PlantedBug.DRIVERS_ARE_NOT_FENCED, 645),
-            Map.entry(PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 68),
-            Map.entry(PlantedServiceBug.LEASES_EXPIRE_EARLY, 30),
+            Map.entry(PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 8),
+            Map.entry(PlantedBug.DRIVERS_ARE_NOT_FENCED, 85),
+            Map.entry(PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 85),
+            Map.entry(PlantedServiceBug.LEASES_EXPIRE_EARLY, 59),
             Map.entry(PlantedServiceBug.THE_RESOLVER_ABORTS_COMMITTED_TRANSACTIONS, 18),
             Map.entry(PlantedServiceBug.READ_ONLY_KEYS_ARE_NOT_VALIDATED, 10),
-            Map.entry(PlantedServiceBug.FUNCTION_RESULTS_ARE_NOT_STORED, 6),
-            Map.entry(PlantedHandOverBug.A_CRASHED_NODE_IS_AWAITED, 5),
+            Map.entry(PlantedServiceBug.FUNCTION_RESULTS_ARE_NOT_STORED, 14),
+            Map.entry(PlantedHandOverBug.A_CRASHED_NODE_IS_AWAITED, 2),
             Map.entry(PlantedLeaseBug.A_LEASE_SURVIVES_A_SPLIT, 2),
             Map.entry(PlantedLeaseBug.FOLLOWERS_ANSWER_BEFORE_THE_LEADERS_SYNC, 16),
             Map.entry(PlantedRangeBug.A_MERGE_RESTORES_DELETED_RANGES, 4),
             Map.entry(PlantedRangeBug.PAGES_OF_MOVED_PARTITIONS_ARE_EMPTY, 2),
-            Map.entry(PlantedRangeBug.RANGE_READS_WITHOUT_CONFIRMATION, 45));
+            Map.entry(PlantedRangeBug.RANGE_READS_WITHOUT_CONFIRMATION, 8));
 
     @ParameterizedTest
     @EnumSource
