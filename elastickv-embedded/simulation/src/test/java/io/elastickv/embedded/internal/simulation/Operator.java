@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which nodes should host each Raft group, and reaches that placement one change at a time. The operator
- * creates replicas, asks the leader to add, promote and remove members, and deletes the replicas of former members.
+ * creates replicas, asks the leader to add, promote and remove members, and deletes the unneeded replicas.
  *
- * <p>The operator can inspect every node directly, but relies only on committed configurations.
+ * <p>The operator can inspect every node directly, but learns a group's members only from committed configurations.
  */
 final class Operator {
 
@@ -39,6 +39,9 @@ final class Operator {
 
     private int keys;
     int changes;
+
+    /** The number of attempts to delete a replica that was never seen in a committed configuration. */
+    int abandoned;
 
     Operator(Simulation simulation, SplittableRandom random) {
         this.simulation = simulation;
@@ -215,8 +218,8 @@ final class Operator {
     /**
      * Deletes the replicas whose removal is committed. A removed member never rejoins its group.
      *
-     * <p>Like a real node, the operator also deletes a replica that was never added and is no longer wanted. If the
-     * addition still commits, the replica is only a learner, which {@link #next} removes.
+     * <p>Also deletes an unwanted replica that the operator has never seen in a committed configuration. Such a replica
+     * is at most a learner. If its addition commits later, {@link #next} removes the learner.
      */
     private void deleteRemoved(int group, Configuration committed, long commitIndex) {
         Map<String, Long> members = seen.get(group);
@@ -228,6 +231,7 @@ final class Operator {
             if (held != null && !committed.contains(held)) {
                 Long when = members.get(held);
                 if (when == null ? !isWanted(group, held) : when < commitIndex) {
+                    abandoned += when == null ? 1 : 0;
                     node.drop(group);
                 }
             }

@@ -74,6 +74,9 @@ final class SimulatedDisk implements NodeFiles {
 
     long operations;
 
+    /** The number of failed modifying operations, including those in optional spare files. */
+    int errors;
+
     SimulatedDisk(SplittableRandom random) {
         this.random = random;
     }
@@ -371,6 +374,7 @@ final class SimulatedDisk implements NodeFiles {
     }
 
     private boolean error(String message) throws IOException {
+        errors++;
         if (!isAllocatingSpare()) {
             injectedError = message;
         }

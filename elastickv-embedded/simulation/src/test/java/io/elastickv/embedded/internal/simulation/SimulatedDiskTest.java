@@ -26,6 +26,7 @@ class SimulatedDiskTest {
             log.shrink();
             log.stepWrites();
 
+            assertThat(disk.errors).isPositive();
             assertThat(log.failure()).isNull();
             assertThat(disk.injectedError).isNull();
         }

@@ -48,7 +48,13 @@ class WholeStackSimulationTest {
     /** In this seed, a replica's addition never commits, and the replica is then no longer wanted. */
     @Test
     void settlesAfterAnAbandonedMove() {
-        Seeds.add(new Scenario(1_005_831), new RunStatistics());
+        Simulation simulation = new Simulation(1_005_831);
+
+        simulation.run();
+
+        assertThat(simulation.operator.abandoned)
+                .as("abandoned replicas; without one, the test needs another seed")
+                .isPositive();
     }
 
     @Test
